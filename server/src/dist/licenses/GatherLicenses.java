@@ -100,13 +100,12 @@ final class GatherLicenses {
       if (!licensed) {
         errors.add("No license text for " + library);
       }
-      texts.forEach(
-          (name, text) -> {
-            add("licenses/" + id[0] + ".txt", library + ", " + name, text);
-            if (name.matches("(?i).*notice[^/]*")) {
-              add("NOTICE", library, text);
-            }
-          });
+      texts.forEach((name, text) -> {
+        add("licenses/" + id[0] + ".txt", library + ", " + name, text);
+        if (name.matches("(?i).*notice[^/]*")) {
+          add("NOTICE", library, text);
+        }
+      });
     }
   }
 
@@ -146,10 +145,8 @@ final class GatherLicenses {
     String prefix = row.part().isEmpty() ? "" : "contains " + row.part() + ", ";
     Map<String, String> texts = new TreeMap<>();
     read(jar, Pattern.compile(regex(entries)))
-        .forEach(
-            (name, text) ->
-                texts.put(
-                    prefix + name.substring(name.indexOf('/') + 1), withCopyright(row, text)));
+        .forEach((name, text) ->
+            texts.put(prefix + name.substring(name.indexOf('/') + 1), withCopyright(row, text)));
     if (texts.isEmpty()) {
       errors.add("No such text: " + row.line());
     }
@@ -191,9 +188,8 @@ final class GatherLicenses {
                   ? "Castellan\n\nThe notices of its libraries follow. Their license texts are in licenses/.\n"
                   : "These libraries are unmodified. Their POMs on Maven Central say where their source code is available.\n");
       file.getValue()
-          .forEach(
-              (text, headings) ->
-                  content.append(rule + String.join("\n", headings) + rule + "\n" + text + "\n"));
+          .forEach((text, headings) ->
+              content.append(rule + String.join("\n", headings) + rule + "\n" + text + "\n"));
       Files.writeString(output.resolve(file.getKey()), content);
     }
   }

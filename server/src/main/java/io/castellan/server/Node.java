@@ -396,15 +396,14 @@ public final class Node implements AutoCloseable {
     // Stop the node on a new thread. The caller runs on a lane or an event loop, which cannot wait
     // for its own termination.
     Lane stopper = new Lane("node-stopper", 1, Clock.SYSTEM, (lane, stopFailure) -> {});
-    stopper.execute(
-        () -> {
-          try {
-            kill();
-          } finally {
-            stopper.close();
-            stoppedByFailure.complete(failure);
-          }
-        });
+    stopper.execute(() -> {
+      try {
+        kill();
+      } finally {
+        stopper.close();
+        stoppedByFailure.complete(failure);
+      }
+    });
     stopper.start();
   }
 }

@@ -302,10 +302,9 @@ class CastellanTest {
       assertEquals(
           List.of(),
           classes.stream()
-              .filter(
-                  name ->
-                      name.matches(
-                          "io\\.castellan(\\.server)?\\.(amqp|schemas).*|.*(SchemaRegistry|RegistryService).*|org\\.apache\\.(avro|hc|log).*|.*\\.databind\\..*|.*BlockingHttpClient"))
+              .filter(name ->
+                  name.matches(
+                      "io\\.castellan(\\.server)?\\.(amqp|schemas).*|.*(SchemaRegistry|RegistryService).*|org\\.apache\\.(avro|hc|log).*|.*\\.databind\\..*|.*BlockingHttpClient"))
               .toList());
     } finally {
       castellan.destroyForcibly().waitFor();
@@ -371,13 +370,13 @@ class CastellanTest {
         Files.writeString(
             directory.resolve("log4j2.yaml"),
             """
-        Configuration:
-          Appenders:
-            Console: {name: c, PatternLayout: {pattern: "%-2000000m"}}
-            Async: {name: q, blocking: false, bufferSize: 2, AppenderRef: {ref: c}}
-          Loggers:
-            Root: {level: info, AppenderRef: {ref: q}}
-        """);
+            Configuration:
+              Appenders:
+                Console: {name: c, PatternLayout: {pattern: "%-2000000m"}}
+                Async: {name: q, blocking: false, bufferSize: 2, AppenderRef: {ref: c}}
+              Loggers:
+                Root: {level: info, AppenderRef: {ref: q}}
+            """);
     Path pipe = directory.resolve("pipe");
     assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
 
@@ -393,14 +392,14 @@ class CastellanTest {
         Files.writeString(
             directory.resolve("logback.xml"),
             """
-        <configuration><shutdownHook/>
-          <appender name="f" class="ch.qos.logback.core.FileAppender">
-            <file>%s/log</file><immediateFlush>false</immediateFlush><encoder><pattern>%%m%%n</pattern></encoder>
-          </appender>
-          <appender name="q" class="ch.qos.logback.classic.AsyncAppender"><appender-ref ref="f"/></appender>
-          <root level="INFO"><appender-ref ref="q"/></root>
-        </configuration>
-        """
+            <configuration><shutdownHook/>
+              <appender name="f" class="ch.qos.logback.core.FileAppender">
+                <file>%s/log</file><immediateFlush>false</immediateFlush><encoder><pattern>%%m%%n</pattern></encoder>
+              </appender>
+              <appender name="q" class="ch.qos.logback.classic.AsyncAppender"><appender-ref ref="f"/></appender>
+              <root level="INFO"><appender-ref ref="q"/></root>
+            </configuration>
+            """
                 .formatted(directory));
 
     startAndTerminate(config, directory.resolve("output"));

@@ -247,11 +247,10 @@ class KafkaAclAuthorizerIntegrationTest {
     Logger logger = (Logger) LoggerFactory.getLogger(name);
     logger.setLevel(Level.INFO);
     logger.addAppender(appender);
-    opened.add(
-        () -> {
-          logger.detachAppender(appender);
-          logger.setLevel(null);
-        });
+    opened.add(() -> {
+      logger.detachAppender(appender);
+      logger.setLevel(null);
+    });
     return lines;
   }
 

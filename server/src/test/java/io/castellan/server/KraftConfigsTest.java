@@ -364,10 +364,8 @@ final class KraftConfigsTest {
     MetadataReplay replay = new MetadataReplay("");
     for (var batch : log().batches()) {
       if (!batch.isControlBatch()) {
-        batch.forEach(
-            record ->
-                replay.apply(
-                    record.offset(), record.offset(), List.of(Utils.toArray(record.value()))));
+        batch.forEach(record ->
+            replay.apply(record.offset(), record.offset(), List.of(Utils.toArray(record.value()))));
       }
     }
     return replay.image().cluster().config(ConfigPaths.parse(path));

@@ -186,11 +186,10 @@ class NodeHealthTest {
   }
 
   private void await(String check, String prefix) {
-    Await.eventually(
-        () -> {
-          String answer = get(check);
-          assertTrue(answer.startsWith(prefix), answer);
-        });
+    Await.eventually(() -> {
+      String answer = get(check);
+      assertTrue(answer.startsWith(prefix), answer);
+    });
   }
 
   private String get(String check) throws Exception {

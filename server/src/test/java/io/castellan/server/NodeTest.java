@@ -144,14 +144,13 @@ class NodeTest {
             "listeners",
             "PLAINTEXT://127.0.0.1:0");
     CompletableFuture<Node> first =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return Node.start(member(1, ports), BrokerConfig.of(connect));
-              } catch (Exception e) {
-                throw new CompletionException(e);
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            return Node.start(member(1, ports), BrokerConfig.of(connect));
+          } catch (Exception e) {
+            throw new CompletionException(e);
+          }
+        });
     assertThrows(TimeoutException.class, () -> first.get(1, TimeUnit.SECONDS));
     try (Node second = Node.start(member(2, ports), null);
         Node joined = first.get(60, TimeUnit.SECONDS)) {
@@ -242,20 +241,18 @@ class NodeTest {
   }
 
   private static void awaitRefused(int port) {
-    Await.eventually(
-        () ->
-            assertThrows(
-                ConnectException.class,
-                () -> new Socket(InetAddress.getLoopbackAddress(), port).close()));
+    Await.eventually(() ->
+        assertThrows(
+            ConnectException.class,
+            () -> new Socket(InetAddress.getLoopbackAddress(), port).close()));
   }
 
   private static void awaitAccepted(int port) {
-    Await.eventually(
-        () -> {
-          try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port))) {
-            admin.listTopics().names().get(10, TimeUnit.SECONDS);
-          }
-        });
+    Await.eventually(() -> {
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port))) {
+        admin.listTopics().names().get(10, TimeUnit.SECONDS);
+      }
+    });
   }
 
   /**

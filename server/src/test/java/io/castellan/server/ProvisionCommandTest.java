@@ -116,18 +116,18 @@ class ProvisionCommandTest {
       delimiter = '|',
       textBlock =
           """
-      topic: []                                           | Unknown key topic
-      topics: [                                           | line 1
-      {topics: [], topics: []}                            | topics is given twice
-      topics: [{name: a}, {name: a}]                      | topics[1]: a is listed twice
-      topics: [{name: a, partitions: 0}]                  | partitions must be
-      topics: [{name: __consumer_offsets}]                | is internal
-      users: [{name: a, password: s3cret}]                | Unknown key password
-      users: [{name: a, passwordFile: s3cret}]            | The passwordFile of a does not exist
-      users: [{name: castellan-node}]                     | reserved
-      acls: [{principal: a, topic: a, consumer: true}]    | acls[0]: consumer needs topic and group
-      acls: [{principal: a, permission: }]                | permission must be allow or deny
-      """)
+          topic: []                                           | Unknown key topic
+          topics: [                                           | line 1
+          {topics: [], topics: []}                            | topics is given twice
+          topics: [{name: a}, {name: a}]                      | topics[1]: a is listed twice
+          topics: [{name: a, partitions: 0}]                  | partitions must be
+          topics: [{name: __consumer_offsets}]                | is internal
+          users: [{name: a, password: s3cret}]                | Unknown key password
+          users: [{name: a, passwordFile: s3cret}]            | The passwordFile of a does not exist
+          users: [{name: castellan-node}]                     | reserved
+          acls: [{principal: a, topic: a, consumer: true}]    | acls[0]: consumer needs topic and group
+          acls: [{principal: a, permission: }]                | permission must be allow or deny
+          """)
   void anInvalidFileIsRefusedBeforeAnyRequest(String file, String error) throws Exception {
     assertEquals("", expect(2, file, error).out());
   }

@@ -340,12 +340,8 @@ class RecordCommandsTest {
       var producing =
           threads.submit(() -> run(in, OutputStream.nullOutputStream(), "produce changing -K :"));
       var consuming =
-          threads.submit(
-              () ->
-                  run(
-                      InputStream.nullInputStream(),
-                      printed,
-                      "consume changing --print partition"));
+          threads.submit(() ->
+              run(InputStream.nullInputStream(), printed, "consume changing --print partition"));
       type(pipe, "a:\n");
       Await.until("the first record", Duration.ofSeconds(60), () -> printed.size() > 0);
 
@@ -506,12 +502,11 @@ class RecordCommandsTest {
     create(topic, 2, Map.of());
     var printed = new ByteArrayOutputStream();
     var command =
-        new FutureTask<>(
-            () ->
-                run(
-                    InputStream.nullInputStream(),
-                    printed,
-                    "consume " + topic + " --join -g " + topic));
+        new FutureTask<>(() ->
+            run(
+                InputStream.nullInputStream(),
+                printed,
+                "consume " + topic + " --join -g " + topic));
     Thread thread = new Thread(command);
     thread.start();
     try {
@@ -578,11 +573,9 @@ class RecordCommandsTest {
             "%K,%V,%v{hex},%v{base64}", "-1,2,c3a9,w6k=",
             "%H:%h;%h{%k=%v{hex}(%V)%}}", "2:a=1,b=22;a=31(1)}b=3232(2)}",
             "{\"v\":%v%{%%\\x41\\\\😀}", "{\"v\":é{%A\\😀}")
-        .forEach(
-            (template, expected) ->
-                assertEquals(
-                    expected,
-                    assertDoesNotThrow(() -> ok("", "consume template -e -f " + template))));
+        .forEach((template, expected) ->
+            assertEquals(
+                expected, assertDoesNotThrow(() -> ok("", "consume template -e -f " + template))));
     assertEquals(ok("", "consume template -e --json"), ok("", "consume template -e -f json"));
   }
 
@@ -980,18 +973,17 @@ class RecordCommandsTest {
 
   private static List<String> dump(String topic) {
     return read(topic).stream()
-        .map(
-            each ->
-                each.partition()
-                    + " "
-                    + each.timestamp()
-                    + " "
-                    + hex(each.key())
-                    + " "
-                    + hex(each.value())
-                    + Stream.of(each.headers().toArray())
-                        .map(header -> header.key() + "=" + hex(header.value()))
-                        .toList())
+        .map(each ->
+            each.partition()
+                + " "
+                + each.timestamp()
+                + " "
+                + hex(each.key())
+                + " "
+                + hex(each.value())
+                + Stream.of(each.headers().toArray())
+                    .map(header -> header.key() + "=" + hex(header.value()))
+                    .toList())
         .toList();
   }
 

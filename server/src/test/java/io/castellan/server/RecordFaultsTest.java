@@ -116,28 +116,26 @@ class RecordFaultsTest {
     Random random = new Random(seed);
     var printed = new ByteArrayOutputStream();
     Future<String> consumed =
-        threads.submit(
-            () ->
-                run(
-                    0,
-                    InputStream.nullInputStream(),
-                    printed,
-                    "consume " + topic + " --print partition,key -n " + LINES));
+        threads.submit(() ->
+            run(
+                0,
+                InputStream.nullInputStream(),
+                printed,
+                "consume " + topic + " --print partition,key -n " + LINES));
     run(
         0,
-        input(
-            step -> {
-              if (step == 1) {
-                Await.until(
-                    "the consumer's start",
-                    Duration.ofSeconds(60),
-                    () -> printed.size() > 0 || consumed.isDone());
-              } else if (step > 1 && random.nextBoolean()) {
-                cuts.set(1 + random.nextInt(2));
-              } else if (step > 1) {
-                moveLeader(admin, new TopicPartition(topic, random.nextInt(PARTITIONS)));
-              }
-            }),
+        input(step -> {
+          if (step == 1) {
+            Await.until(
+                "the consumer's start",
+                Duration.ofSeconds(60),
+                () -> printed.size() > 0 || consumed.isDone());
+          } else if (step > 1 && random.nextBoolean()) {
+            cuts.set(1 + random.nextInt(2));
+          } else if (step > 1) {
+            moveLeader(admin, new TopicPartition(topic, random.nextInt(PARTITIONS)));
+          }
+        }),
         OutputStream.nullOutputStream(),
         "produce -K : " + topic);
     consumed.get();
@@ -163,22 +161,20 @@ class RecordFaultsTest {
       KraftTestCluster cluster, Admin admin, String topic, boolean interrupts) throws Exception {
     create(admin, topic);
     var producing =
-        new FutureTask<>(
-            () ->
-                run(
-                    1,
-                    input(
-                        step -> {
-                          if (step == 5) {
-                            Await.until(
-                                "some records",
-                                Duration.ofSeconds(60),
-                                () -> !stored(cluster, topic).isEmpty());
-                            cuts.set(Integer.MAX_VALUE);
-                          }
-                        }),
-                    OutputStream.nullOutputStream(),
-                    "produce " + topic + " -K : --retry-timeout " + (interrupts ? 600 : 1)));
+        new FutureTask<>(() ->
+            run(
+                1,
+                input(step -> {
+                  if (step == 5) {
+                    Await.until(
+                        "some records",
+                        Duration.ofSeconds(60),
+                        () -> !stored(cluster, topic).isEmpty());
+                    cuts.set(Integer.MAX_VALUE);
+                  }
+                }),
+                OutputStream.nullOutputStream(),
+                "produce " + topic + " -K : --retry-timeout " + (interrupts ? 600 : 1)));
     var command = new Thread(producing);
     command.start();
     Await.until(
@@ -301,15 +297,14 @@ class RecordFaultsTest {
     InetAddress loopback = InetAddress.getLoopbackAddress();
     var listener = resources.add(new ServerSocket(0, 50, loopback));
     var unused =
-        threads.submit(
-            () -> {
-              while (true) {
-                Socket client = listener.accept();
-                Socket broker = new Socket(loopback, port);
-                threads.execute(() -> forward(client, broker, new AtomicInteger()));
-                threads.execute(() -> forward(broker, client, cuts));
-              }
-            });
+        threads.submit(() -> {
+          while (true) {
+            Socket client = listener.accept();
+            Socket broker = new Socket(loopback, port);
+            threads.execute(() -> forward(client, broker, new AtomicInteger()));
+            threads.execute(() -> forward(broker, client, cuts));
+          }
+        });
     String address = "127.0.0.1:" + listener.getLocalPort();
     proxies.add(address);
     return address;

@@ -268,10 +268,8 @@ class RegistryNodeTest {
   }
 
   private static void assertServes(RegistryClient reader, Map<Integer, String> names) {
-    names.forEach(
-        (id, name) ->
-            assertTrue(
-                reader.get("/schemas/ids/" + id + "/schema").contains('"' + name + '"'), name));
+    names.forEach((id, name) ->
+        assertTrue(reader.get("/schemas/ids/" + id + "/schema").contains('"' + name + '"'), name));
   }
 
   @Test
@@ -645,7 +643,8 @@ class RegistryNodeTest {
             """
             Module required oauth.jwks.endpoint.uri="%s" oauth.token.endpoint.uri="%s"
               oauth.check.issuer=false oauth.check.access.token.type=false
-              oauth.check.audience=true oauth.client.id=kafka;"""
+              oauth.check.audience=true oauth.client.id=kafka;\
+            """
                 .formatted(provider.url("/jwks"), provider.url("/token")));
       }
       try (Node node = start()) {

@@ -58,9 +58,8 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
     addEnv("KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:PLAINTEXT,BROKER:PLAINTEXT");
     addEnv("KAFKA_INTER_BROKER_LISTENER_NAME", "BROKER");
     TestClusterSpec.coordinatorDefaults(1)
-        .forEach(
-            (key, value) ->
-                addEnv("KAFKA_" + key.replace('.', '_').toUpperCase(Locale.ROOT), value));
+        .forEach((key, value) ->
+            addEnv("KAFKA_" + key.replace('.', '_').toUpperCase(Locale.ROOT), value));
     // The broker must advertise its mapped host port, which is known only once the container is
     // running. The container therefore waits until a start script with that port has been copied
     // into it.

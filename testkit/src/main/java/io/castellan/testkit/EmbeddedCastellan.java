@@ -222,11 +222,10 @@ public final class EmbeddedCastellan implements AutoCloseable {
     await(
         "the partitions of topic " + name + " to have leaders",
         () ->
-            allRunning(
-                broker -> {
-                  List<Integer> leaders = broker.leaders(name);
-                  return !leaders.isEmpty() && running.containsAll(leaders);
-                }));
+            allRunning(broker -> {
+              List<Integer> leaders = broker.leaders(name);
+              return !leaders.isEmpty() && running.containsAll(leaders);
+            }));
   }
 
   /**

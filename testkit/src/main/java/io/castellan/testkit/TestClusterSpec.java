@@ -65,9 +65,8 @@ record TestClusterSpec(
         Files.writeString(dataDir.resolve("myid"), Integer.toString(id));
         zooCfg.putAll(zooKeeperDefaults());
         properties.computeIfAbsent(JAAS_FILE, System::getProperty);
-        zooKeeperOverrides.forEach(
-            (key, value) ->
-                (ZOOKEEPER_PROPERTY.matcher(key).matches() ? properties : zooCfg).put(key, value));
+        zooKeeperOverrides.forEach((key, value) ->
+            (ZOOKEEPER_PROPERTY.matcher(key).matches() ? properties : zooCfg).put(key, value));
         zooCfg.putAll(members);
         zooCfg.put("dataDir", dataDir.toString());
         zooCfg.put("clientPort", clientPorts.get(id - 1).toString());

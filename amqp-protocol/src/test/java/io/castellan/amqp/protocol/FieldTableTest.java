@@ -135,9 +135,8 @@ class FieldTableTest {
     assertEquals(deepest, read(bytes));
 
     byte[] deeper =
-        Wire.bytes(
-            out ->
-                out.writeInt(bytes.length + 3).writeBytes(Wire.hex("016b 46")).writeBytes(bytes));
+        Wire.bytes(out ->
+            out.writeInt(bytes.length + 3).writeBytes(Wire.hex("016b 46")).writeBytes(bytes));
     assertEquals(
         ReplyCode.SYNTAX_ERROR, assertThrows(AmqpException.class, () -> read(deeper)).code());
     assertThrows(AmqpException.class, () -> Wire.bytes(table(FieldValue.of(deepest))::write));

@@ -28,13 +28,12 @@ final class Wire {
   }
 
   static byte[] frame(int type, int channel, byte[] payload) {
-    return bytes(
-        out ->
-            out.writeByte(type)
-                .writeShort(channel)
-                .writeInt(payload.length)
-                .writeBytes(payload)
-                .writeByte(0xCE));
+    return bytes(out ->
+        out.writeByte(type)
+            .writeShort(channel)
+            .writeInt(payload.length)
+            .writeBytes(payload)
+            .writeByte(0xCE));
   }
 
   static byte[] method(int channel, Method method) {

@@ -96,10 +96,9 @@ class AmqpUpgradeTest {
                 "--rabbitmq-conf",
                 home.resolve("rabbitmq.conf").toString());
       } else {
-        sites.forEach(
-            site ->
-                conf.add(
-                    "cluster_formation.classic_config.nodes." + (site.id + 1) + " = " + site.name));
+        sites.forEach(site ->
+            conf.add(
+                "cluster_formation.classic_config.nodes." + (site.id + 1) + " = " + site.name));
       }
       Files.write(home.resolve("rabbitmq.conf"), conf);
     }

@@ -90,13 +90,13 @@ class DefinitionsFilesTest {
       delimiter = '|',
       textBlock =
           """
-      "a": 1,}            | Remove the comma before }
-      "password": secret} | Text needs double quotes"
-      // note             | JSON has no comments
-      "a": 1 "b": 2}      | was expecting comma
-      "a": []             | start marker at line 1)
-      }{}                 | More text follows
-      """)
+          "a": 1,}            | Remove the comma before }
+          "password": secret} | Text needs double quotes"
+          // note             | JSON has no comments
+          "a": 1 "b": 2}      | was expecting comma
+          "a": []             | start marker at line 1)
+          }{}                 | More text follows
+          """)
   void badJsonGetsItsLineAndCause(String secondLine, String cause) throws Exception {
     String body = Product.CASTELLAN.shared().http("POST", "definitions", "{\n" + secondLine).body();
     assertTrue(body.contains("\"detail\":\"line 2, ") && body.contains(cause), body);

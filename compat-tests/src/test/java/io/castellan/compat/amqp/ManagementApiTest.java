@@ -159,13 +159,12 @@ class ManagementApiTest {
       return actual.isArray()
           && pattern.size() == actual.size()
           && IntStream.range(0, pattern.size())
-              .allMatch(
-                  i ->
-                      ordered
-                          ? matches(pattern.get(i), actual.get(i), true)
-                          : actual
-                              .valueStream()
-                              .anyMatch(item -> matches(pattern.get(i), item, false)));
+              .allMatch(i ->
+                  ordered
+                      ? matches(pattern.get(i), actual.get(i), true)
+                      : actual
+                          .valueStream()
+                          .anyMatch(item -> matches(pattern.get(i), item, false)));
     }
     return pattern.equals(actual)
         || pattern

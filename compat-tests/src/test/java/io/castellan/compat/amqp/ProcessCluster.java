@@ -188,10 +188,9 @@ final class ProcessCluster implements AutoCloseable {
     lines.add("timeout client 1h\ntimeout server 1h");
     for (Host host : hosts) {
       lines.addAll(preferring(host, host.amqpFront, target -> target.amqpPort));
-      host.fronts.forEach(
-          (plugin, front) ->
-              lines.addAll(
-                  preferring(host, front, target -> requireNonNull(target.ports.get(plugin)))));
+      host.fronts.forEach((plugin, front) ->
+          lines.addAll(
+              preferring(host, front, target -> requireNonNull(target.ports.get(plugin)))));
       lines.add("listen http-%1$d\nbind 127.0.0.1:%1$d\nretries 0".formatted(host.httpFront));
       lines.add(host.backend(host.httpPort));
     }

@@ -141,17 +141,16 @@ class PublisherScenariosTest {
   void mandatoryMessageIsReturnedBeforeItsConfirm(Vhost vhost) throws Exception {
     Channel channel = vhost.channel();
     List<String> events = new CopyOnWriteArrayList<>();
-    channel.addReturnListener(
-        r ->
-            events.add(
-                "%d %s %s %s %s %s"
-                    .formatted(
-                        r.getReplyCode(),
-                        r.getReplyText(),
-                        r.getExchange(),
-                        r.getRoutingKey(),
-                        r.getProperties().getMessageId(),
-                        text(r.getBody()))));
+    channel.addReturnListener(r ->
+        events.add(
+            "%d %s %s %s %s %s"
+                .formatted(
+                    r.getReplyCode(),
+                    r.getReplyText(),
+                    r.getExchange(),
+                    r.getRoutingKey(),
+                    r.getProperties().getMessageId(),
+                    text(r.getBody()))));
     channel.addConfirmListener((tag, all) -> events.add("ack"), (tag, all) -> events.add("nack"));
     channel.confirmSelect();
 

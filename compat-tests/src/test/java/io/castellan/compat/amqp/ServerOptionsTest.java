@@ -98,21 +98,21 @@ class ServerOptionsTest {
 
     String expected =
         """
-    global_messages_dead_lettered_confirmed_total rabbit_quorum_queue at_least_once 1
-    global_messages_dead_lettered_delivery_limit_total rabbit_quorum_queue disabled 1
-    global_messages_dead_lettered_expired_total rabbit_classic_queue at_most_once 1
-    global_messages_dead_lettered_maxlen_total rabbit_classic_queue disabled 1
-    global_messages_dead_lettered_rejected_total rabbit_classic_queue disabled 0
-    global_messages_dead_lettered_rejected_total rabbit_quorum_queue at_least_once 1
-    global_messages_received_confirm_total amqp091 1
-    global_messages_routed_total amqp091 4
-    global_publishers amqp091 1
-    message_size_bytes_bucket amqp091 100 1
-    message_size_bytes_bucket amqp091 1000 2
-    message_size_bytes_bucket amqp091 +Inf 2
-    message_size_bytes_count amqp091 2
-    message_size_bytes_sum amqp091 201
-    """;
+        global_messages_dead_lettered_confirmed_total rabbit_quorum_queue at_least_once 1
+        global_messages_dead_lettered_delivery_limit_total rabbit_quorum_queue disabled 1
+        global_messages_dead_lettered_expired_total rabbit_classic_queue at_most_once 1
+        global_messages_dead_lettered_maxlen_total rabbit_classic_queue disabled 1
+        global_messages_dead_lettered_rejected_total rabbit_classic_queue disabled 0
+        global_messages_dead_lettered_rejected_total rabbit_quorum_queue at_least_once 1
+        global_messages_received_confirm_total amqp091 1
+        global_messages_routed_total amqp091 4
+        global_publishers amqp091 1
+        message_size_bytes_bucket amqp091 100 1
+        message_size_bytes_bucket amqp091 1000 2
+        message_size_bytes_bucket amqp091 +Inf 2
+        message_size_bytes_count amqp091 2
+        message_size_bytes_sum amqp091 201
+        """;
     Await.until(
         "the counters",
         Duration.ofSeconds(30),

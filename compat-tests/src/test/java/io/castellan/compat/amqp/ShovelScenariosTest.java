@@ -41,7 +41,8 @@ class ShovelScenariosTest {
         Must specify 'src-exchange' or 'src-queue'
         Unrecognised terms [{<<"foo">>,1}] in s
         Key "src-uri" not found in s
-        ack-mode should be one of [<<"no-ack">>,<<"on-publish">>,<<"on-confirm">>], actually was <<"x">>""");
+        ack-mode should be one of [<<"no-ack">>,<<"on-publish">>,<<"on-confirm">>], actually was <<"x">>\
+        """);
     reasons.put(queue + "'src-exchange':'x'", "Cannot specify 'src-exchange' and 'src-queue'");
     reasons.put(
         queue + "'dest-exchange':'x','dest-queue':'b'",

@@ -33,9 +33,8 @@ class SpringBrokerRelayTest {
   @BeforeEach
   void start(Vhost vhost) {
     ExecutorSubscribableChannel toBrowsers = new ExecutorSubscribableChannel();
-    toBrowsers.subscribe(
-        message ->
-            inbox(requireNonNull(StompHeaderAccessor.wrap(message).getSessionId())).add(message));
+    toBrowsers.subscribe(message ->
+        inbox(requireNonNull(StompHeaderAccessor.wrap(message).getSessionId())).add(message));
     relay =
         new StompBrokerRelayMessageHandler(
             fromBrowsers, toBrowsers, fromApplication, List.of("/topic", "/queue"));
@@ -82,11 +81,10 @@ class SpringBrokerRelayTest {
     assertEquals(
         "'/chat/all' is not a valid topic destination\n", expect("bob", StompCommand.ERROR));
     send("bob", StompCommand.DISCONNECT, Map.of());
-    Await.eventually(
-        () ->
-            assertEquals(
-                "[{\"name\":\"private-userann\"}]",
-                vhost.node().http("GET", "queues/" + vhost.name() + "?columns=name", "").body()));
+    Await.eventually(() ->
+        assertEquals(
+            "[{\"name\":\"private-userann\"}]",
+            vhost.node().http("GET", "queues/" + vhost.name() + "?columns=name", "").body()));
     assertTrue(relay.isBrokerAvailable());
   }
 

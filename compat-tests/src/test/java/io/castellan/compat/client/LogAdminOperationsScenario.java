@@ -250,14 +250,13 @@ public final class LogAdminOperationsScenario {
     try {
       return admin.describeLogDirs(List.of(0)).allDescriptions().get().get(0).entrySet().stream()
           .filter(dir -> dir.getValue().replicaInfos().containsKey(partition))
-          .map(
-              dir -> {
-                ReplicaInfo info = dir.getValue().replicaInfos().get(partition);
-                return directoryLabels.get(dir.getKey())
-                    + " lag "
-                    + info.offsetLag()
-                    + (info.isFuture() ? " future" : "");
-              })
+          .map(dir -> {
+            ReplicaInfo info = dir.getValue().replicaInfos().get(partition);
+            return directoryLabels.get(dir.getKey())
+                + " lag "
+                + info.offsetLag()
+                + (info.isFuture() ? " future" : "");
+          })
           .sorted()
           .toList();
     } catch (InterruptedException | ExecutionException e) {

@@ -163,12 +163,11 @@ public final class ShareConsumerDeliveryCountPrinter implements AutoCloseable {
         new TreeMap<>(java.util.Comparator.comparing(TopicIdPartition::toString));
     consumer
         .commitSync()
-        .forEach(
-            (partition, error) -> {
-              if (error.isPresent()) {
-                failed.put(partition, error);
-              }
-            });
+        .forEach((partition, error) -> {
+          if (error.isPresent()) {
+            failed.put(partition, error);
+          }
+        });
     if (!failed.isEmpty()) {
       System.out.println("not acknowledged: " + failed);
     }

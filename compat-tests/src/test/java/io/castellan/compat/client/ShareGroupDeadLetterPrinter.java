@@ -213,8 +213,7 @@ public final class ShareGroupDeadLetterPrinter {
         .allTopicNames()
         .get()
         .values()
-        .forEach(
-            description ->
-                lines.add(topic + " " + description.partitions().size() + " " + dynamicConfig));
+        .forEach(description ->
+            lines.add(topic + " " + description.partitions().size() + " " + dynamicConfig));
   }
 }

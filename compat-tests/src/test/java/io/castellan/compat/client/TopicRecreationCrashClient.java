@@ -56,16 +56,15 @@ public final class TopicRecreationCrashClient {
     TopicRecreationCrashClient scenario = new TopicRecreationCrashClient(args);
     CompletableFuture<Void> failure = new CompletableFuture<>();
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                for (int i = 0; true; i++) {
-                  scenario.createFillAndDelete(args[4] + i + "-");
-                }
-              } catch (Exception e) {
-                failure.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            for (int i = 0; true; i++) {
+              scenario.createFillAndDelete(args[4] + i + "-");
+            }
+          } catch (Exception e) {
+            failure.completeExceptionally(e);
+          }
+        });
     thread.setDaemon(true);
     thread.start();
     try {

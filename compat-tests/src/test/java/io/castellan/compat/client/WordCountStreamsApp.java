@@ -41,12 +41,11 @@ public final class WordCountStreamsApp {
         .toStream()
         .to(args[1], Produced.with(Serdes.String(), Serdes.Long()));
     KafkaStreams streams = new KafkaStreams(topology.build(), config);
-    streams.setStateListener(
-        (state, before) -> {
-          if (state == KafkaStreams.State.ERROR) {
-            Runtime.getRuntime().halt(1);
-          }
-        });
+    streams.setStateListener((state, before) -> {
+      if (state == KafkaStreams.State.ERROR) {
+        Runtime.getRuntime().halt(1);
+      }
+    });
     Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
     streams.start();
   }

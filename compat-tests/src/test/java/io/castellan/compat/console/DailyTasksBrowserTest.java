@@ -94,17 +94,17 @@ class DailyTasksBrowserTest {
         Files.writeString(
             directory.resolve("staging.properties"),
             """
-        bootstrap.servers=%s
-        castellan.console.connect.url=%s
-        castellan.console.history.interval.ms=1000
-        castellan.console.alert.mail.to=ops@example.com
-        castellan.console.alert.mail.from=kafka@example.com
-        castellan.console.alert.mail.server=127.0.0.1:%s
-        castellan.console.alert.mail.security=none
-        castellan.console.alert.problems=high_lag
-        castellan.console.alert.lag.thresholds=stalled:5
-        castellan.console.alert.hold.ms=0
-        """
+            bootstrap.servers=%s
+            castellan.console.connect.url=%s
+            castellan.console.history.interval.ms=1000
+            castellan.console.alert.mail.to=ops@example.com
+            castellan.console.alert.mail.from=kafka@example.com
+            castellan.console.alert.mail.server=127.0.0.1:%s
+            castellan.console.alert.mail.security=none
+            castellan.console.alert.problems=high_lag
+            castellan.console.alert.lag.thresholds=stalled:5
+            castellan.console.alert.hold.ms=0
+            """
                 .formatted(brokers, connect.url(), smtp.getPortAllocated()));
     Path audit =
         Files.write(

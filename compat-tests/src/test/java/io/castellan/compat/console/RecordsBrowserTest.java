@@ -55,14 +55,16 @@ class RecordsBrowserTest {
   private static final String MARKUP = "<b id=injected>bold</b>";
   private static final String ORDER =
       """
-      {"type":"record","name":"Order","doc":"%s","fields":[{"name":"id","type":"int"},{"name":"status","type":"string"}%s]}""";
+      {"type":"record","name":"Order","doc":"%s","fields":[{"name":"id","type":"int"},{"name":"status","type":"string"}%s]}\
+      """;
   private static final String PAYMENT =
       "syntax = \"proto3\"; message Payment { int64 cents = 1; string currency = 2; }";
   private static final String CLICK =
       "{\"type\":\"object\",\"properties\":{\"page\":{\"type\":\"string\"}},\"required\":[\"page\"]}";
   private static final String NESTED =
       """
-      {"id":12345678901234567890123,"price":1.10,"note":"%s \\" {[","items":[{"sku":"A-1","gift":null},[]],"paid":true}"""
+      {"id":12345678901234567890123,"price":1.10,"note":"%s \\" {[","items":[{"sku":"A-1","gift":null},[]],"paid":true}\
+      """
           .formatted(MARKUP);
   private static final long NEW_YEAR_MS = Instant.parse("2020-01-01T00:00:00.123Z").toEpochMilli();
   private static final long START_MS = System.currentTimeMillis() - 60_000;

@@ -325,15 +325,14 @@ class WebConsoleBrowserTest {
   @Test
   void groupPageShowsMembersOfClassicAndConsumerGroups() {
     Map.of("classic", "Classic consumer group", "consumer", "Consumer group")
-        .forEach(
-            (protocol, label) -> {
-              Map<String, Object> config = consumerConfig("shipping-" + protocol);
-              config.put("group.protocol", protocol);
-              try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(config)) {
-                consumer.subscribe(List.of("orders"));
-                expectMember("shipping-" + protocol, label, () -> consumer.poll(POLL_TIMEOUT));
-              }
-            });
+        .forEach((protocol, label) -> {
+          Map<String, Object> config = consumerConfig("shipping-" + protocol);
+          config.put("group.protocol", protocol);
+          try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(config)) {
+            consumer.subscribe(List.of("orders"));
+            expectMember("shipping-" + protocol, label, () -> consumer.poll(POLL_TIMEOUT));
+          }
+        });
   }
 
   @Test

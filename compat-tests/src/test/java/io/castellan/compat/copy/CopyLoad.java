@@ -255,18 +255,17 @@ final class CopyLoad implements AutoCloseable {
           () -> {
             consumer
                 .poll(Duration.ofMillis(50))
-                .forEach(
-                    r ->
-                        assertTrue(
-                            entries.add(
-                                new Entry(
-                                    topic,
-                                    r.partition(),
-                                    r.offset(),
-                                    r.timestamp(),
-                                    r.key(),
-                                    r.value(),
-                                    List.of(r.headers().toArray())))));
+                .forEach(r ->
+                    assertTrue(
+                        entries.add(
+                            new Entry(
+                                topic,
+                                r.partition(),
+                                r.offset(),
+                                r.timestamp(),
+                                r.key(),
+                                r.value(),
+                                List.of(r.headers().toArray())))));
             return consumer.assignment().equals(ends.keySet())
                 && ends.entrySet().stream()
                     .allMatch(end -> consumer.position(end.getKey()) >= end.getValue());

@@ -277,19 +277,17 @@ class MirrorTest {
           .describeTopics(topics)
           .allTopicNames()
           .get()
-          .forEach(
-              (name, topic) ->
-                  topic
-                      .partitions()
-                      .forEach(
-                          each ->
-                              moves.put(
-                                  new TopicPartition(name, each.partition()),
-                                  Optional.of(
-                                      new NewPartitionReassignment(
-                                          List.of(
-                                              each.replicas().get(1).id(),
-                                              each.replicas().get(0).id()))))));
+          .forEach((name, topic) ->
+              topic
+                  .partitions()
+                  .forEach(each ->
+                      moves.put(
+                          new TopicPartition(name, each.partition()),
+                          Optional.of(
+                              new NewPartitionReassignment(
+                                  List.of(
+                                      each.replicas().get(1).id(),
+                                      each.replicas().get(0).id()))))));
       admin.alterPartitionReassignments(moves).all().get();
       Await.until(
           "the new leaders",
@@ -298,14 +296,13 @@ class MirrorTest {
             admin.electLeaders(ElectionType.PREFERRED, moves.keySet()).partitions().get();
             var now = admin.describeTopics(topics).allTopicNames().get();
             return moves.entrySet().stream()
-                .allMatch(
-                    move ->
-                        requireNonNull(now.get(move.getKey().topic()))
-                                .partitions()
-                                .get(move.getKey().partition())
-                                .leader()
-                                .id()
-                            == move.getValue().orElseThrow().targetReplicas().get(0));
+                .allMatch(move ->
+                    requireNonNull(now.get(move.getKey().topic()))
+                            .partitions()
+                            .get(move.getKey().partition())
+                            .leader()
+                            .id()
+                        == move.getValue().orElseThrow().targetReplicas().get(0));
           });
     }
   }
@@ -344,9 +341,8 @@ class MirrorTest {
             type, type == ResourceType.CLUSTER ? "kafka-cluster" : "*", PatternType.LITERAL);
     List<AclBinding> acls =
         Stream.of(operations)
-            .map(
-                operation ->
-                    new AccessControlEntry("User:mirror", "*", operation, AclPermissionType.ALLOW))
+            .map(operation ->
+                new AccessControlEntry("User:mirror", "*", operation, AclPermissionType.ALLOW))
             .map(entry -> new AclBinding(pattern, entry))
             .toList();
     try (Admin admin = cluster.admin()) {

@@ -102,12 +102,11 @@ class StreamsBackupTest {
       Set<String> inputs = read(bootstrap, "input");
       try (KafkaStreams streams = application(bootstrap, "restored-" + number, 200)) {
         streams.start();
-        Await.eventually(
-            () -> {
-              Set<String> skipped = new TreeSet<>(inputs);
-              skipped.removeAll(read(bootstrap, "output"));
-              assertEquals(Set.of(), skipped, "backup " + number);
-            });
+        Await.eventually(() -> {
+          Set<String> skipped = new TreeSet<>(inputs);
+          skipped.removeAll(read(bootstrap, "output"));
+          assertEquals(Set.of(), skipped, "backup " + number);
+        });
         assertEquals(inputs.size(), read(bootstrap, "output").size(), "backup " + number);
       }
       return inputs.size();

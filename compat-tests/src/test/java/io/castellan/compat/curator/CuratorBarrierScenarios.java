@@ -38,13 +38,12 @@ final class CuratorBarrierScenarios implements CuratorRecipeRunner.RecipeSuite {
   }
 
   private static CompletableFuture<Boolean> run(ThrowingBooleanSupplier step) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          try {
-            return step.run();
-          } catch (Exception e) {
-            throw new IllegalStateException(e);
-          }
-        });
+    return CompletableFuture.supplyAsync(() -> {
+      try {
+        return step.run();
+      } catch (Exception e) {
+        throw new IllegalStateException(e);
+      }
+    });
   }
 }

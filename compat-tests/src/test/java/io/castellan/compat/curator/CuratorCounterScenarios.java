@@ -68,12 +68,11 @@ final class CuratorCounterScenarios implements CuratorRecipeRunner.RecipeSuite {
     DistributedAtomicLong recipe1 = new DistributedAtomicLong(client1, path, retries);
     DistributedAtomicLong recipe2 = new DistributedAtomicLong(client2, path, retries);
     Thread adding =
-        new Thread(
-            () -> {
-              for (int i = 0; i < ADDITIONS; i++) {
-                add(recipe1);
-              }
-            });
+        new Thread(() -> {
+          for (int i = 0; i < ADDITIONS; i++) {
+            add(recipe1);
+          }
+        });
     adding.start();
     for (int i = 0; i < ADDITIONS; i++) {
       add(recipe2);

@@ -205,12 +205,12 @@ class HelmChartTest {
         RenderedHelmChart.of(
             (tls ? SECURED : "")
                 + """
-        amqp: {existingSecret: user}
-        mqtt: {enabled: true}
-        stomp: {enabled: true}
-        networkPolicy: {enabled: true}
-        tests: {skip: [stomp]}
-        """);
+                amqp: {existingSecret: user}
+                mqtt: {enabled: true}
+                stomp: {enabled: true}
+                networkPolicy: {enabled: true}
+                tests: {skip: [stomp]}
+                """);
     Path pem = Files.createFile(etc.resolve("any.pem"));
     for (var file : chart.named("ConfigMap", "castellan-amqp").get("data").entries().entrySet()) {
       Files.writeString(

@@ -71,14 +71,13 @@ class HelmJobsTest {
                   + "x".repeat(51)
                   + last);
       Map.of("CronJob", 52, "Job", 63)
-          .forEach(
-              (kind, limit) -> {
-                for (YamlNode object : chart.all(kind)) {
-                  String name = object.get("metadata", "name").text();
-                  assertTrue(name.length() <= limit && !names.contains(name), name);
-                  names.add(name);
-                }
-              });
+          .forEach((kind, limit) -> {
+            for (YamlNode object : chart.all(kind)) {
+              String name = object.get("metadata", "name").text();
+              assertTrue(name.length() <= limit && !names.contains(name), name);
+              names.add(name);
+            }
+          });
     }
     assertEquals(
         8,
@@ -126,23 +125,23 @@ class HelmJobsTest {
       delimiter = '|',
       textBlock =
           """
-      provisioning | topics: [{name: 7}]                                              | name
-      provisioning | topics: [{name: a}, {name: a}]                                   | provisioning.topics has a twice
-      provisioning | topics: [{name: a, replicationFactor: 4}]                        | topics[0].replicationFactor
-      provisioning | topics: [{name: a, config: {retention.ms: 9223372036854775807}}] | config.retention.ms
-      provisioning | users: [{name: a, existingSecret: a}]                            | sasl.enabled
-      provisioning | acls: [{principal: a, topic: a, producer: true}]                 | acls.enabled
-      backup       | schedule: daily                                                  | schedule
-      backup       | schedule: 2 30 * * *                                             | backup.schedule has 30 in field 2
-      backup       | timeZone: "+02:00"                                               | timeZone
-      backup       | resources: {memory: 1Gi}                                         | resources
-      backup       | extraArgs: [--exclude tmp]                                       | as one argument
-      provisioning | topics: [{name: a.b}, {name: a_b}]                               | has a.b and a_b
-      backup       | prefix: ../a                                                     | prefix
-      backup       | s3: {region: a}                                                  | backup.s3.bucket is empty
-      backup       | s3: {bucket: a}, persistence: {existingClaim: a}                 | backup.persistence
-      tests        | clientCertificateSecret: a                                       | tls.clientAuth
-      """)
+          provisioning | topics: [{name: 7}]                                              | name
+          provisioning | topics: [{name: a}, {name: a}]                                   | provisioning.topics has a twice
+          provisioning | topics: [{name: a, replicationFactor: 4}]                        | topics[0].replicationFactor
+          provisioning | topics: [{name: a, config: {retention.ms: 9223372036854775807}}] | config.retention.ms
+          provisioning | users: [{name: a, existingSecret: a}]                            | sasl.enabled
+          provisioning | acls: [{principal: a, topic: a, producer: true}]                 | acls.enabled
+          backup       | schedule: daily                                                  | schedule
+          backup       | schedule: 2 30 * * *                                             | backup.schedule has 30 in field 2
+          backup       | timeZone: "+02:00"                                               | timeZone
+          backup       | resources: {memory: 1Gi}                                         | resources
+          backup       | extraArgs: [--exclude tmp]                                       | as one argument
+          provisioning | topics: [{name: a.b}, {name: a_b}]                               | has a.b and a_b
+          backup       | prefix: ../a                                                     | prefix
+          backup       | s3: {region: a}                                                  | backup.s3.bucket is empty
+          backup       | s3: {bucket: a}, persistence: {existingClaim: a}                 | backup.persistence
+          tests        | clientCertificateSecret: a                                       | tls.clientAuth
+          """)
   void aWrongValueIsNamed(String feature, String values, String expected) {
     ExternalCommand.Result result =
         RenderedHelmChart.template(feature + ": {enabled: true, " + values + "}").run();

@@ -93,11 +93,8 @@ class HelmProductionTest {
         pod.get("volumes").items().stream()
             .map(volume -> volume.get("secret"))
             .filter(YamlNode::exists)
-            .map(
-                secret ->
-                    secret.get("items").items().stream()
-                        .map(item -> item.get("key").text())
-                        .toList())
+            .map(secret ->
+                secret.get("items").items().stream().map(item -> item.get("key").text()).toList())
             .toList());
   }
 
@@ -122,16 +119,16 @@ class HelmProductionTest {
     String values =
         SASL
             + """
-        clusterSecret: nodes
-        tls: {enabled: true, certManager: {enabled: true}}
-        console: {enabled: true, ingress: {enabled: true, hostname: a.example.org}}
-        networkPolicy: {enabled: true, allowExternalEgress: false}
-        metrics:
-          enabled: true
-          serviceMonitor: {enabled: true}
-          prometheusRule: {enabled: true}
-          dashboard: {enabled: true}
-        """;
+            clusterSecret: nodes
+            tls: {enabled: true, certManager: {enabled: true}}
+            console: {enabled: true, ingress: {enabled: true, hostname: a.example.org}}
+            networkPolicy: {enabled: true, allowExternalEgress: false}
+            metrics:
+              enabled: true
+              serviceMonitor: {enabled: true}
+              prometheusRule: {enabled: true}
+              dashboard: {enabled: true}
+            """;
 
     // The chart cannot tell this default from a value that the user has set.
     String kept = release == ReleasedCastellanBuild.FIFTH ? "rollout: {waitSeconds: 86400}" : "";
@@ -153,9 +150,8 @@ class HelmProductionTest {
           names::toString);
       assertTrue(
           set.get("spec", "template", "spec", "volumes").items().stream()
-              .anyMatch(
-                  volume ->
-                      volume.get("secret", "secretName").equals(certificate.get("secretName"))));
+              .anyMatch(volume ->
+                  volume.get("secret", "secretName").equals(certificate.get("secretName"))));
     }
     assertTrue(
         names.containsAll(
@@ -206,10 +202,8 @@ class HelmProductionTest {
     assertEquals(
         List.of(service),
         chart.all("Service").stream()
-            .filter(
-                each ->
-                    NetworkPolicies.selects(
-                        monitor.get("selector"), each.get("metadata", "labels")))
+            .filter(each ->
+                NetworkPolicies.selects(monitor.get("selector"), each.get("metadata", "labels")))
             .toList());
     assertEquals(
         chart.all("StatefulSet"),
@@ -251,11 +245,10 @@ class HelmProductionTest {
             .toList()) {
       for (String job : List.of(JOB, "castellan/other/castellan")) {
         Map.of("zero", "0x10", "negative", "-1x10", "growing", "0+10000x10")
-            .forEach(
-                (pod, values) ->
-                    series.append(
-                        "{series: '%s{job=\"%s\",instance=\"%s\"}', values: '%s'},"
-                            .formatted(metric, job, pod, values)));
+            .forEach((pod, values) ->
+                series.append(
+                    "{series: '%s{job=\"%s\",instance=\"%s\"}', values: '%s'},"
+                        .formatted(metric, job, pod, values)));
       }
     }
     String tests =

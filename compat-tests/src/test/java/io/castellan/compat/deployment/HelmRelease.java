@@ -193,13 +193,11 @@ final class HelmRelease {
   Map<Integer, String> containerIds() {
     Map<Integer, String> ids = new TreeMap<>();
     pods()
-        .forEach(
-            (ordinal, pod) ->
-                pod.get("status", "containerStatuses")
-                    .items()
-                    .forEach(
-                        status ->
-                            ids.put(ordinal, String.valueOf(status.get("containerID").value()))));
+        .forEach((ordinal, pod) ->
+            pod.get("status", "containerStatuses")
+                .items()
+                .forEach(
+                    status -> ids.put(ordinal, String.valueOf(status.get("containerID").value()))));
     return ids;
   }
 
@@ -361,11 +359,9 @@ final class HelmRelease {
     return set.get("metadata", "generation").equals(set.get("status", "observedGeneration"))
         && pods.size() == Integer.parseInt(set.get("spec", "replicas").text())
         && pods.stream()
-            .allMatch(
-                pod ->
-                    isReady(pod)
-                        && pod.get("metadata", "labels", "controller-revision-hash")
-                            .equals(revision));
+            .allMatch(pod ->
+                isReady(pod)
+                    && pod.get("metadata", "labels", "controller-revision-hash").equals(revision));
   }
 
   private static List<YamlNode> podsOf(String statefulSet, List<YamlNode> objects) {

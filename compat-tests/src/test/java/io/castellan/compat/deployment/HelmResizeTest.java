@@ -193,10 +193,10 @@ class HelmResizeTest {
 
   private static String claim(String name, String annotations, String size, String storageClass) {
     return """
-        {"kind": "PersistentVolumeClaim", "metadata": {"name": "%s", "annotations": {%s}},
-         "status": {"phase": "Bound"},
-         "spec": {"resources": {"requests": {"storage": "%s"}}, "storageClassName": "%s"}}
-        """
+    {"kind": "PersistentVolumeClaim", "metadata": {"name": "%s", "annotations": {%s}},
+     "status": {"phase": "Bound"},
+     "spec": {"resources": {"requests": {"storage": "%s"}}, "storageClassName": "%s"}}
+    """
         .formatted(name, annotations, size, storageClass);
   }
 }

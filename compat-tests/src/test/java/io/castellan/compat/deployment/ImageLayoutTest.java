@@ -96,10 +96,9 @@ class ImageLayoutTest {
         List.of(),
         output
             .lines()
-            .filter(
-                line ->
-                    line.matches(
-                        "io\\.(prometheus\\.|castellan\\.server\\.strimzi\\.|\\S+\\.StrimziReporter ).*"))
+            .filter(line ->
+                line.matches(
+                    "io\\.(prometheus\\.|castellan\\.server\\.strimzi\\.|\\S+\\.StrimziReporter ).*"))
             .toList());
   }
 

@@ -204,15 +204,14 @@ class KubeLifeCycleTest {
     List<String> brokers = new ArrayList<>();
     release
         .pods()
-        .forEach(
-            (id, pod) ->
-                brokers.add(
-                    "%d %s:%d %s"
-                        .formatted(
-                            id,
-                            pod.get("status", "hostIP").text(),
-                            firstPort + id,
-                            pod.get("metadata", "labels", ZONE).text())));
+        .forEach((id, pod) ->
+            brokers.add(
+                "%d %s:%d %s"
+                    .formatted(
+                        id,
+                        pod.get("status", "hostIP").text(),
+                        firstPort + id,
+                        pod.get("metadata", "labels", ZONE).text())));
     // The certificate was issued before the pods had nodes.
     ChartClient outside =
         inside

@@ -159,11 +159,10 @@ final class KubeNamespace implements BeforeEachCallback, AfterEachCallback {
     StringBuilder manifest =
         new StringBuilder(
             "apiVersion: v1\nkind: Secret\nmetadata: {name: " + secret + "}\ndata:\n");
-    data.forEach(
-        (key, value) ->
-            manifest.append(
-                "  %s: '%s'\n"
-                    .formatted(key, Base64.getEncoder().encodeToString(value.getBytes(UTF_8)))));
+    data.forEach((key, value) ->
+        manifest.append(
+            "  %s: '%s'\n"
+                .formatted(key, Base64.getEncoder().encodeToString(value.getBytes(UTF_8)))));
     kubectl("apply", "--server-side", "--validate=false", "--filename=-")
         .withInput(manifest.toString())
         .output();

@@ -85,15 +85,14 @@ class KubeStrimziTest {
     cluster.await("four partitions", () -> writer.isrs("sales").size() == 4);
     cluster
         .pods()
-        .forEach(
-            (name, pod) -> {
-              String metric =
-                  name.contains("brokers")
-                      ? "own_server_replicamanager_leadercount"
-                      : "own_controller_kafkacontroller_activecontrollercount";
-              assertTrue(scrape(name).contains(metric), name);
-              assertEquals(0, container(pod, "restartCount").value(), name);
-            });
+        .forEach((name, pod) -> {
+          String metric =
+              name.contains("brokers")
+                  ? "own_server_replicamanager_leadercount"
+                  : "own_controller_kafkacontroller_activecontrollercount";
+          assertTrue(scrape(name).contains(metric), name);
+          assertEquals(0, container(pod, "restartCount").value(), name);
+        });
     load.assertNoOutage();
     load.verify();
   }
@@ -261,12 +260,11 @@ class KubeStrimziTest {
 
   private List<String> castellanPods() {
     return cluster.pods().keySet().stream()
-        .filter(
-            pod ->
-                cluster
-                    .shell(pod, "test -s /tmp/castellan.ready && echo yes || true")
-                    .output()
-                    .contains("yes"))
+        .filter(pod ->
+            cluster
+                .shell(pod, "test -s /tmp/castellan.ready && echo yes || true")
+                .output()
+                .contains("yes"))
         .toList();
   }
 

@@ -109,14 +109,13 @@ final class LoadWriters {
 
   private void startThread(Loop loop) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                loop.run();
-              } catch (Exception | LinkageError e) {
-                failure = e;
-              }
-            });
+        new Thread(() -> {
+          try {
+            loop.run();
+          } catch (Exception | LinkageError e) {
+            failure = e;
+          }
+        });
     threads.add(thread);
     thread.start();
   }

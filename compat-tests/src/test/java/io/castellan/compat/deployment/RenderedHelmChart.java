@@ -118,11 +118,10 @@ record RenderedHelmChart(List<YamlNode> manifests) {
   private static String expand(String value, Map<String, String> earlier) {
     return VARIABLE_REFERENCE
         .matcher(value)
-        .replaceAll(
-            match ->
-                Matcher.quoteReplacement(
-                    match.group(1) == null
-                        ? "$"
-                        : earlier.getOrDefault(match.group(1), match.group())));
+        .replaceAll(match ->
+            Matcher.quoteReplacement(
+                match.group(1) == null
+                    ? "$"
+                    : earlier.getOrDefault(match.group(1), match.group())));
   }
 }

@@ -49,7 +49,8 @@ class RolloutScriptTest {
           *PATCH*) [[ $* == *resourceVersion???\\"$(<version)\\"* ]] ;;
           */) cat namespace.json ;;
           *) cat $object; [ ! -e $object.next ] || mv $object.next $object ;;
-        esac""");
+        esac\
+        """);
     program(
         "castellan-health",
         "[ $1 = can-stop ] || exit $(<$1); [ \"$2\" != --code ] || cat code; exit $(<answer)");
@@ -249,7 +250,8 @@ class RolloutScriptTest {
         "sleep",
         """
         [ $1 != 2 ] || echo $(($(<clock) + 31)) >clock
-        [ $1 != 10 ] || { echo %d >answer; touch turn; }"""
+        [ $1 != 10 ] || { echo %d >answer; touch turn; }\
+        """
             .formatted(secondAnswer));
     assertStops(outcome);
     assertTrue(Files.exists(root.resolve("turn")));
@@ -356,9 +358,9 @@ class RolloutScriptTest {
           state.contains("missing")
               ? NOT_FOUND
               : """
-          {'kind': 'Pod', 'status': {'conditions': [{'type': 'Ready', 'status': '%s'}, {'type': 'ContainersReady', 'status': '%s'}]}, 'metadata':
-            {'name': 'c-%d', 'uid': 'uid', 'creationTimestamp': '%s', 'labels': {'controller-revision-hash': '%s'}%s}}
-          """
+              {'kind': 'Pod', 'status': {'conditions': [{'type': 'Ready', 'status': '%s'}, {'type': 'ContainersReady', 'status': '%s'}]}, 'metadata':
+                {'name': 'c-%d', 'uid': 'uid', 'creationTimestamp': '%s', 'labels': {'controller-revision-hash': '%s'}%s}}
+              """
                   .formatted(
                       state.contains("ready") ? "True" : "False",
                       state.contains("failing") ? "False" : "True",

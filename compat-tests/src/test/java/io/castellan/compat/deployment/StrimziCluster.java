@@ -141,11 +141,10 @@ final class StrimziCluster {
         () -> {
           Map<String, YamlNode> now = pods();
           return before.entrySet().stream()
-              .allMatch(
-                  old -> {
-                    YamlNode pod = now.get(old.getKey());
-                    return pod != null && isReady(pod) && !incarnation(pod).equals(old.getValue());
-                  });
+              .allMatch(old -> {
+                YamlNode pod = now.get(old.getKey());
+                return pod != null && isReady(pod) && !incarnation(pod).equals(old.getValue());
+              });
         });
   }
 
@@ -180,10 +179,8 @@ final class StrimziCluster {
 
   static boolean isReady(YamlNode object) {
     return object.get("status", "conditions").items().stream()
-        .anyMatch(
-            each ->
-                "Ready".equals(each.get("type").value())
-                    && "True".equals(each.get("status").value()));
+        .anyMatch(each ->
+            "Ready".equals(each.get("type").value()) && "True".equals(each.get("status").value()));
   }
 
   /** Returns a field of the status of a pod's only container. */

@@ -92,12 +92,11 @@ class GuideTest {
 
   private static GuideMachine.Result repeat(Step step, GuideMachine machine) {
     List<GuideMachine.Result> results = new ArrayList<>();
-    Await.eventually(
-        () -> {
-          results.add(0, machine.run(step.commands()));
-          GuideMachine.Result last = results.get(0);
-          assertTrue(last.exit() == step.exit() && step.shows(last.output()), last.toString());
-        });
+    Await.eventually(() -> {
+      results.add(0, machine.run(step.commands()));
+      GuideMachine.Result last = results.get(0);
+      assertTrue(last.exit() == step.exit() && step.shows(last.output()), last.toString());
+    });
     return results.get(0);
   }
 

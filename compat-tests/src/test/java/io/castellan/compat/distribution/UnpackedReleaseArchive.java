@@ -144,11 +144,10 @@ final class UnpackedReleaseArchive implements AutoCloseable {
    */
   void kill(String argument) {
     ProcessHandle.allProcesses()
-        .filter(
-            process -> {
-              List<String> arguments = List.of(process.info().arguments().orElse(new String[0]));
-              return arguments.contains(jar()) && arguments.contains(argument);
-            })
+        .filter(process -> {
+          List<String> arguments = List.of(process.info().arguments().orElse(new String[0]));
+          return arguments.contains(jar()) && arguments.contains(argument);
+        })
         .forEach(ProcessHandle::destroyForcibly);
   }
 

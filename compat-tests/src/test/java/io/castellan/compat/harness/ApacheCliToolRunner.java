@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the command-line tools of one Apache release, one at a time, in a shared JVM.
  *
- * <p>The JVM starts on the first run and restarts after a run that hangs. {@link ExitAgent}
- * lets it survive a tool's call to {@code System.exit}.
+ * <p>The JVM starts on the first run and restarts after a run that hangs. {@link ExitAgent} lets it
+ * survive a tool's call to {@code System.exit}.
  */
 public final class ApacheCliToolRunner implements AutoCloseable {
   private static final Duration TOOL_TIMEOUT = Await.scaledTimeout(60);

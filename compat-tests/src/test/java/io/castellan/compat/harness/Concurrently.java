@@ -14,11 +14,10 @@ public final class Concurrently {
     try {
       CompletableFuture.allOf(
               ids.stream()
-                  .map(
-                      id ->
-                          CompletableFuture.runAsync(
-                              () -> start.accept(id),
-                              task -> new Thread(task, "start-node-" + id).start()))
+                  .map(id ->
+                      CompletableFuture.runAsync(
+                          () -> start.accept(id),
+                          task -> new Thread(task, "start-node-" + id).start()))
                   .toArray(CompletableFuture<?>[]::new))
           .join();
     } catch (CompletionException e) {

@@ -85,12 +85,11 @@ public final class ExitAgent implements ClassFileTransformer {
           .astore(group)
           .aload(group)
           .instanceOf(CONSUMER)
-          .ifThen(
-              then ->
-                  then.aload(group)
-                      .checkcast(CONSUMER)
-                      .iload(code.parameterSlot(0))
-                      .invokeinterface(CONSUMER, "accept", MethodTypeDesc.of(CD_void, CD_int)));
+          .ifThen(then ->
+              then.aload(group)
+                  .checkcast(CONSUMER)
+                  .iload(code.parameterSlot(0))
+                  .invokeinterface(CONSUMER, "accept", MethodTypeDesc.of(CD_void, CD_int)));
     }
 
     @Override

@@ -231,7 +231,9 @@ final class InProcessCliToolInvocation {
     private static final long serialVersionUID = 1;
   }
 
-  /** The thread group that identifies one tool's threads. {@link ExitAgent} gives it their exits. */
+  /**
+   * The thread group that identifies one tool's threads. {@link ExitAgent} gives it their exits.
+   */
   private static final class ToolThreadGroup extends ThreadGroup implements IntConsumer {
     private final InProcessCliToolInvocation owner;
 

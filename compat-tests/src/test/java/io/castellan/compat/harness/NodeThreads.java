@@ -65,11 +65,10 @@ final class NodeThreads extends ThreadGroup implements AutoCloseable {
 
   @Override
   public void uncaughtException(Thread thread, Throwable failure) {
-    write(
-        file -> {
-          file.print("Exception in thread \"" + thread.getName() + "\" ");
-          failure.printStackTrace(file);
-        });
+    write(file -> {
+      file.print("Exception in thread \"" + thread.getName() + "\" ");
+      failure.printStackTrace(file);
+    });
   }
 
   private void write(Consumer<PrintWriter> entry) {

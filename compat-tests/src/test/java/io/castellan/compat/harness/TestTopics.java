@@ -37,9 +37,8 @@ public final class TestTopics {
             all ->
                 all.size() == expected.length
                     && all.stream()
-                        .allMatch(
-                            each ->
-                                describe(each).contains(expected[each.partitionIndex()] + " ")));
+                        .allMatch(each ->
+                            describe(each).contains(expected[each.partitionIndex()] + " ")));
   }
 
   private static String describe(MetadataResponsePartition partition) {
@@ -74,11 +73,10 @@ public final class TestTopics {
     create(
         topic,
         IntStream.range(0, partitions)
-            .mapToObj(
-                partition ->
-                    IntStream.range(0, ids.size())
-                        .mapToObj(i -> ids.get((partition + i) % ids.size()))
-                        .toList())
+            .mapToObj(partition ->
+                IntStream.range(0, ids.size())
+                    .mapToObj(i -> ids.get((partition + i) % ids.size()))
+                    .toList())
             .toList());
   }
 

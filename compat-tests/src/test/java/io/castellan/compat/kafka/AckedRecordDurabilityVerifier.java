@@ -189,10 +189,8 @@ public final class AckedRecordDurabilityVerifier implements AutoCloseable {
       assertTrue(number > before, () -> name + ": " + number + " after " + before);
       last = number;
     }
-    acked.forEach(
-        (number, offset) ->
-            assertEquals(
-                number, found.get(offset), name + " at " + offset + " of " + found.size()));
+    acked.forEach((number, offset) ->
+        assertEquals(number, found.get(offset), name + " at " + offset + " of " + found.size()));
     return found;
   }
 

@@ -96,14 +96,13 @@ final class ApacheValidators implements AutoCloseable {
   /** Validates a topic, group or client metrics config as the controller does. */
   @Nullable String ofEntity(String type, Map<String, String> values) throws Exception {
     String resource = KAFKA + "common.config.ConfigResource";
-    return objection(
-        () ->
-            call(
-                call("kafka.server.ControllerConfigurationValidator", "new", config),
-                "validate",
-                call(resource, "new", call(resource + "$Type", "valueOf", type), "name"),
-                values,
-                Map.of()));
+    return objection(() ->
+        call(
+            call("kafka.server.ControllerConfigurationValidator", "new", config),
+            "validate",
+            call(resource, "new", call(resource + "$Type", "valueOf", type), "name"),
+            values,
+            Map.of()));
   }
 
   /** Validates a dynamic config as the broker's components do, and builds the logs' defaults. */
@@ -115,26 +114,21 @@ final class ApacheValidators implements AutoCloseable {
             (proxy, method, arguments) -> config);
     Properties properties = new Properties();
     properties.putAll(values);
-    return objection(
-        () -> {
-          Object dynamic = call("kafka.server.DynamicBrokerConfig", "new", config);
-          Object none = call("scala.Option", "empty");
-          call(dynamic, "initialize", kafka4 ? new Object[] {none} : new Object[] {none, none});
-          for (String component :
-              List.of(
-                  "DynamicListenerConfig", "BrokerDynamicThreadPool", "DynamicRemoteLogConfig")) {
-            call(
-                dynamic,
-                "addBrokerReconfigurable",
-                call("kafka.server." + component, "new", broker));
-          }
-          call(
-              dynamic,
-              "addBrokerReconfigurable",
-              call("kafka.server.DynamicLogConfig", "new", null, null));
-          call(dynamic, "validate", properties, perBroker);
-          return logDefaults(configWith(values));
-        });
+    return objection(() -> {
+      Object dynamic = call("kafka.server.DynamicBrokerConfig", "new", config);
+      Object none = call("scala.Option", "empty");
+      call(dynamic, "initialize", kafka4 ? new Object[] {none} : new Object[] {none, none});
+      for (String component :
+          List.of("DynamicListenerConfig", "BrokerDynamicThreadPool", "DynamicRemoteLogConfig")) {
+        call(dynamic, "addBrokerReconfigurable", call("kafka.server." + component, "new", broker));
+      }
+      call(
+          dynamic,
+          "addBrokerReconfigurable",
+          call("kafka.server.DynamicLogConfig", "new", null, null));
+      call(dynamic, "validate", properties, perBroker);
+      return logDefaults(configWith(values));
+    });
   }
 
   @Nullable String ofQuota(String entityType, String key, double value) throws Exception {
@@ -160,42 +154,40 @@ final class ApacheValidators implements AutoCloseable {
       throws Exception {
     String resource = KAFKA + "common.resource.";
     String acl = KAFKA + "common.acl.";
-    return objection(
-        () -> {
-          Object binding =
+    return objection(() -> {
+      Object binding =
+          call(
+              acl + "AclBinding",
+              "new",
               call(
-                  acl + "AclBinding",
+                  resource + "ResourcePattern",
                   "new",
-                  call(
-                      resource + "ResourcePattern",
-                      "new",
-                      call(resource + "ResourceType", "valueOf", type),
-                      name,
-                      call(resource + "PatternType", "valueOf", "LITERAL")),
-                  call(
-                      acl + "AccessControlEntry",
-                      "new",
-                      principal,
-                      host,
-                      call(acl + "AclOperation", "valueOf", operation),
-                      call(acl + "AclPermissionType", "valueOf", "ALLOW")));
-          return call(
-              KAFKA + "controller.AclControlManager",
-              "validateNewAcl",
-              kafka4 ? new Object[] {binding, true} : new Object[] {binding});
-        });
+                  call(resource + "ResourceType", "valueOf", type),
+                  name,
+                  call(resource + "PatternType", "valueOf", "LITERAL")),
+              call(
+                  acl + "AccessControlEntry",
+                  "new",
+                  principal,
+                  host,
+                  call(acl + "AclOperation", "valueOf", operation),
+                  call(acl + "AclPermissionType", "valueOf", "ALLOW")));
+      return call(
+          KAFKA + "controller.AclControlManager",
+          "validateNewAcl",
+          kafka4 ? new Object[] {binding, true} : new Object[] {binding});
+    });
   }
 
   @Nullable String ofFeature(String name, short level, Map<String, Short> finalized)
       throws Exception {
     String feature = KAFKA + "server.common.Feature";
-    return objection(
-        () ->
-            call(
-                feature,
-                "validateVersion",
-                call(call(feature, "featureFromName", name), "fromFeatureLevel", level, false),
-                finalized));
+    return objection(() ->
+        call(
+            feature,
+            "validateVersion",
+            call(call(feature, "featureFromName", name), "fromFeatureLevel", level, false),
+            finalized));
   }
 
   @Override
@@ -239,10 +231,9 @@ final class ApacheValidators implements AutoCloseable {
     Executable found =
         Stream.<Executable>of(
                 name.equals("new") ? type.getConstructors() : type.getDeclaredMethods())
-            .filter(
-                each ->
-                    (each instanceof Constructor || each.getName().equals(name))
-                        && fits(each.getParameterTypes(), arguments))
+            .filter(each ->
+                (each instanceof Constructor || each.getName().equals(name))
+                    && fits(each.getParameterTypes(), arguments))
             .findFirst()
             .orElseThrow(() -> new NoSuchMethodException(type + "." + name));
     found.setAccessible(true);
@@ -261,10 +252,9 @@ final class ApacheValidators implements AutoCloseable {
   private static boolean fits(Class<?>[] types, @Nullable Object[] arguments) {
     return types.length == arguments.length
         && IntStream.range(0, types.length)
-            .allMatch(
-                i ->
-                    arguments[i] == null
-                        || types[i].isPrimitive()
-                        || types[i].isInstance(arguments[i]));
+            .allMatch(i ->
+                arguments[i] == null
+                    || types[i].isPrimitive()
+                    || types[i].isInstance(arguments[i]));
   }
 }

@@ -35,19 +35,17 @@ final class ApiResponseTranscript {
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();
-    responses.forEach(
-        (scenario, ranges) -> {
-          text.append("? ").append(scenario).append('\n');
-          ranges.forEach(
-              range ->
-                  text.append("  v")
-                      .append(range.first)
-                      .append('-')
-                      .append(range.last)
-                      .append(": ")
-                      .append(range.text)
-                      .append('\n'));
-        });
+    responses.forEach((scenario, ranges) -> {
+      text.append("? ").append(scenario).append('\n');
+      ranges.forEach(range ->
+          text.append("  v")
+              .append(range.first)
+              .append('-')
+              .append(range.last)
+              .append(": ")
+              .append(range.text)
+              .append('\n'));
+    });
     return text.toString();
   }
 }

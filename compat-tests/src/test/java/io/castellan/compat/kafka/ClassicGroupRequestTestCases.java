@@ -119,10 +119,9 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
   private void record(String scenario, Object response) {
     Matcher ids = MEMBER_ID.matcher(String.valueOf(response));
     String text =
-        ids.replaceAll(
-            id ->
-                memberAliases.computeIfAbsent(
-                    id.group(), any -> id.group(1) + "-" + memberAliases.size()));
+        ids.replaceAll(id ->
+            memberAliases.computeIfAbsent(
+                id.group(), any -> id.group(1) + "-" + memberAliases.size()));
     table.add(scenario, round, text.replace("-r" + round, "").replace(idOfTopic(), "TOPIC_ID"));
   }
 
@@ -179,11 +178,10 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
     for (OffsetFetch.Response.Group group : response.groups()) {
       group
           .topics()
-          .forEach(
-              topic ->
-                  topic
-                      .partitions()
-                      .forEach(partition -> found.add(topic.name() + topic.topicId() + partition)));
+          .forEach(topic ->
+              topic
+                  .partitions()
+                  .forEach(partition -> found.add(topic.name() + topic.topicId() + partition)));
       found.add(" error " + group.errorCode());
     }
     found.sort(Comparator.naturalOrder());
@@ -500,9 +498,8 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
     Map<String, String> members = new TreeMap<>();
     group
         .members()
-        .forEach(
-            member ->
-                members.put(memberAliases.getOrDefault(member.memberId(), "~"), member.toString()));
+        .forEach(member ->
+            members.put(memberAliases.getOrDefault(member.memberId(), "~"), member.toString()));
     return "error="
         + group.errorCode()
         + " "

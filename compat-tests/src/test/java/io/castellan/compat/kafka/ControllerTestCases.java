@@ -307,9 +307,8 @@ final class ControllerTestCases {
                     .get()
                     .entrySet()
                     .stream()
-                    .map(
-                        quota ->
-                            new TreeMap<>(quota.getKey().entries()) + "=" + quota.getValue())));
+                    .map(quota ->
+                        new TreeMap<>(quota.getKey().entries()) + "=" + quota.getValue())));
   }
 
   private void users() throws Exception {
@@ -357,14 +356,13 @@ final class ControllerTestCases {
         () ->
             user.describeDelegationToken().delegationTokens().get().stream()
                 .map(DelegationToken::tokenInfo)
-                .map(
-                    info ->
-                        List.of(
-                            info.owner(),
-                            info.tokenRequester(),
-                            info.renewers(),
-                            info.expiryTimestamp() - info.issueTimestamp(),
-                            info.maxTimestamp() - info.issueTimestamp()))
+                .map(info ->
+                    List.of(
+                        info.owner(),
+                        info.tokenRequester(),
+                        info.renewers(),
+                        info.expiryTimestamp() - info.issueTimestamp(),
+                        info.maxTimestamp() - info.issueTimestamp()))
                 .toList();
     record("describe tokens", describe);
     // Apache's controller finds tokens in a cache, which it may fill later than the brokers do.
@@ -671,10 +669,9 @@ final class ControllerTestCases {
   private static String sortEntity(String record) {
     return ENTITY
         .matcher(record)
-        .replaceAll(
-            parts ->
-                Matcher.quoteReplacement(
-                    sorted(Stream.of(parts.group().split("(?<=}),"))).replace('\n', ',')));
+        .replaceAll(parts ->
+            Matcher.quoteReplacement(
+                sorted(Stream.of(parts.group().split("(?<=}),"))).replace('\n', ',')));
   }
 
   private static String sorted(Stream<?> items) {

@@ -100,12 +100,11 @@ class HandoverToApacheTest {
 
       limitOpenFiles(castellan, 1024);
       apache.awaitInSync("t");
-      Await.eventually(
-          () ->
-              admin
-                  .electLeaders(ElectionType.PREFERRED, Set.of(new TopicPartition("t", 0)))
-                  .all()
-                  .get());
+      Await.eventually(() ->
+          admin
+              .electLeaders(ElectionType.PREFERRED, Set.of(new TopicPartition("t", 0)))
+              .all()
+              .get());
       apache.awaitPartitions("t", "broker 2 as the leader", all -> all.get(0).leaderId() == 2);
       assertEquals(3, producer.send(record).get().offset());
     }

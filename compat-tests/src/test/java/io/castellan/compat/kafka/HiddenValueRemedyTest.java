@@ -90,19 +90,18 @@ class HiddenValueRemedyTest {
 
   private static void awaitValue(KafkaCluster cluster, String key, String value) {
     try (Admin admin = cluster.admin()) {
-      Await.eventually(
-          () ->
-              assertEquals(
-                  value,
-                  admin
-                      .describeConfigs(List.of(broker("2")))
-                      .all()
-                      .get()
-                      .values()
-                      .iterator()
-                      .next()
-                      .get(key)
-                      .value()));
+      Await.eventually(() ->
+          assertEquals(
+              value,
+              admin
+                  .describeConfigs(List.of(broker("2")))
+                  .all()
+                  .get()
+                  .values()
+                  .iterator()
+                  .next()
+                  .get(key)
+                  .value()));
     }
   }
 

@@ -107,13 +107,12 @@ final class Kafka4OnlyCliTestCases {
     recorder.produce(List.of("one", "two", "three"), "--bootstrap-server", "--topic shared");
     try (ApacheCliToolRunner consumer = new ApacheCliToolRunner(recorder.release())) {
       CompletableFuture<CliToolResult> member =
-          CompletableFuture.supplyAsync(
-              () ->
-                  consumer.run(
-                      CONSOLE_SHARE_CONSUMER,
-                      ("--group s --topic shared --max-messages 4 --bootstrap-server "
-                              + recorder.bootstrap())
-                          .split(" ", -1)));
+          CompletableFuture.supplyAsync(() ->
+              consumer.run(
+                  CONSOLE_SHARE_CONSUMER,
+                  ("--group s --topic shared --max-messages 4 --bootstrap-server "
+                          + recorder.bootstrap())
+                      .split(" ", -1)));
       recorder.await(SHARE_GROUPS, "--describe --group s", "shared +0 +\\d+ +0");
       recorder.run(SHARE_GROUPS, "--list --state");
       recorder.run(SHARE_GROUPS, "--describe --group s");

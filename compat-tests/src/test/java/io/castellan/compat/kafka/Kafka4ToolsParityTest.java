@@ -62,10 +62,9 @@ class Kafka4ToolsParityTest {
 
   @Test
   void consumerGroupsToolMatchesApacheKafkaForKip848Groups() {
-    compare(
-        recorder ->
-            ConsumerGroupsCliTestCases.run(
-                recorder, WORKSPACE.directory("files"), "group.protocol=consumer"));
+    compare(recorder ->
+        ConsumerGroupsCliTestCases.run(
+            recorder, WORKSPACE.directory("files"), "group.protocol=consumer"));
   }
 
   @Test

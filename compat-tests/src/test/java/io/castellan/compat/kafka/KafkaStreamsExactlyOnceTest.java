@@ -180,10 +180,9 @@ class KafkaStreamsExactlyOnceTest {
     assertEquals(RECORDS + 1, counts.size(), "distinct words");
     counts
         .entrySet()
-        .removeIf(
-            word ->
-                word.getValue()
-                    .equals(upTo(word.getKey().equals("value") ? ROUNDS * RECORDS : ROUNDS)));
+        .removeIf(word ->
+            word.getValue()
+                .equals(upTo(word.getKey().equals("value") ? ROUNDS * RECORDS : ROUNDS)));
     assertEquals(Map.of(), counts, "words that were not counted exactly once per occurrence");
   }
 

@@ -299,12 +299,11 @@ class KraftBrokerCompatTest {
             List.of(expected).toString(),
             all ->
                 all.stream()
-                    .map(
-                        p ->
-                            "leader "
-                                + p.leaderId()
-                                + " ISR "
-                                + p.isrNodes().stream().sorted().toList())
+                    .map(p ->
+                        "leader "
+                            + p.leaderId()
+                            + " ISR "
+                            + p.isrNodes().stream().sorted().toList())
                     .toList()
                     .equals(List.of(expected)));
   }

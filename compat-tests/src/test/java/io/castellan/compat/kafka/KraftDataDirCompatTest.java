@@ -256,14 +256,10 @@ class KraftDataDirCompatTest {
       }
     }
     StringBuilder text = new StringBuilder();
-    state.forEach(
-        (kind, items) -> {
-          text.append("? ").append(kind).append('\n');
-          items.stream()
-              .map(String::valueOf)
-              .sorted()
-              .forEach(item -> text.append(item).append('\n'));
-        });
+    state.forEach((kind, items) -> {
+      text.append("? ").append(kind).append('\n');
+      items.stream().map(String::valueOf).sorted().forEach(item -> text.append(item).append('\n'));
+    });
     return text.toString();
   }
 

@@ -105,12 +105,11 @@ class KraftRebalanceTest {
 
   private static LongSummaryStatistics diskUse(Admin admin) throws Exception {
     return admin.describeLogDirs(List.of(1, 2, 3)).allDescriptions().get().values().stream()
-        .mapToLong(
-            dirs ->
-                dirs.values().stream()
-                    .flatMap(dir -> dir.replicaInfos().values().stream())
-                    .mapToLong(log -> log.size())
-                    .sum())
+        .mapToLong(dirs ->
+            dirs.values().stream()
+                .flatMap(dir -> dir.replicaInfos().values().stream())
+                .mapToLong(log -> log.size())
+                .sum())
         .summaryStatistics();
   }
 
@@ -121,10 +120,9 @@ class KraftRebalanceTest {
         .forEach(id -> resources.add(new ConfigResource(ConfigResource.Type.BROKER, id)));
     return admin.describeConfigs(resources).all().get().values().stream()
         .flatMap(config -> config.entries().stream())
-        .filter(
-            entry ->
-                entry.source().name().startsWith("DYNAMIC")
-                    && entry.name().matches(".*(throttled|castellan).*"))
+        .filter(entry ->
+            entry.source().name().startsWith("DYNAMIC")
+                && entry.name().matches(".*(throttled|castellan).*"))
         .map(entry -> entry.name() + "=" + entry.value())
         .collect(Collectors.toSet());
   }

@@ -197,11 +197,10 @@ class LogDirFailureParityTest {
 
   private static List<String> topicsWithLeader(Admin admin) throws Exception {
     return admin.describeTopics(TOPICS).allTopicNames().get().values().stream()
-        .filter(
-            topic -> {
-              var leader = topic.partitions().get(0).leader();
-              return leader != null && !leader.isEmpty();
-            })
+        .filter(topic -> {
+          var leader = topic.partitions().get(0).leader();
+          return leader != null && !leader.isEmpty();
+        })
         .map(TopicDescription::name)
         .sorted()
         .toList();

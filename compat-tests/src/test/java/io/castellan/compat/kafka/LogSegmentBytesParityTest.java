@@ -73,9 +73,8 @@ class LogSegmentBytesParityTest {
   private static SingleBroker startApache(Path directory, List<String> brokerLines) {
     String codecs =
         Stream.of(Snappy.class, Zstd.class, LZ4Factory.class)
-            .map(
-                codecClass ->
-                    codecClass.getProtectionDomain().getCodeSource().getLocation().getPath())
+            .map(codecClass ->
+                codecClass.getProtectionDomain().getCodeSource().getLocation().getPath())
             .collect(Collectors.joining(File.pathSeparator));
     List<String> jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
     jvm.addAll(List.of("-cp", codecs));

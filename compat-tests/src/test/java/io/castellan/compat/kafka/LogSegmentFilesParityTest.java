@@ -85,12 +85,11 @@ class LogSegmentFilesParityTest {
   /** Lists the counters with their values, and then each set of attributes with its MBeans. */
   private static String formatMBeans(Map<String, String> beans) {
     StringBuilder text = new StringBuilder(MBEANS);
-    beans.forEach(
-        (name, value) -> {
-          if (COUNTER.matcher(name).find()) {
-            text.append(name + " is " + number(value) + "\n");
-          }
-        });
+    beans.forEach((name, value) -> {
+      if (COUNTER.matcher(name).find()) {
+        text.append(name + " is " + number(value) + "\n");
+      }
+    });
     Map<String, String> attributes = new TreeMap<>();
     for (String name : normalizedNames(beans)) {
       int slash = name.lastIndexOf('/');
@@ -217,10 +216,9 @@ class LogSegmentFilesParityTest {
     return beans.keySet().stream()
         .map(name -> name.replaceAll("(request|version|topic)=[^,/]+", "$1=*"))
         // Ignore the values of these MBean tags, because they vary between test runs.
-        .map(
-            name ->
-                name.replaceAll(
-                    "(logDirectory|networkProcessor|clientSoftware\\w+|error)=[^,]+", "$1=*"))
+        .map(name ->
+            name.replaceAll(
+                "(logDirectory|networkProcessor|clientSoftware\\w+|error)=[^,]+", "$1=*"))
         // Drop the topic tag from BrokerTopicMetrics names, because Apache Kafka creates a
         // per-topic meter only when it first records a value.
         .map(name -> name.replace("topic=*,type=BrokerTopicMetrics", "type=BrokerTopicMetrics"))

@@ -177,9 +177,8 @@ class MBeanCoverageTest {
         .forEach(key -> name.add(key + "=" + keys.remove(key)));
     keys.keySet().forEach(key -> name.add(key + "=*"));
     attributes.stream()
-        .filter(
-            attribute ->
-                bean.getKeyProperty("name") == null || YAMMER_ATTRIBUTES.contains(attribute))
+        .filter(attribute ->
+            bean.getKeyProperty("name") == null || YAMMER_ATTRIBUTES.contains(attribute))
         .forEach(attribute -> found.add(role + " " + name + " " + attribute));
   }
 

@@ -190,12 +190,10 @@ class MixedClusterBrokerFailoverTest {
         TIMEOUT,
         () ->
             IntStream.range(0, INITIAL_ASSIGNMENT.size())
-                .noneMatch(
-                    partition ->
-                        INITIAL_ASSIGNMENT.get(partition).stream()
-                            .anyMatch(
-                                id ->
-                                    ReplicaLogAssertions.hasReplica(
-                                        cluster.directory(id), topic + "-" + partition))));
+                .noneMatch(partition ->
+                    INITIAL_ASSIGNMENT.get(partition).stream()
+                        .anyMatch(id ->
+                            ReplicaLogAssertions.hasReplica(
+                                cluster.directory(id), topic + "-" + partition))));
   }
 }

@@ -73,11 +73,8 @@ final class NormalizedZnodeDump {
       throw new UncheckedIOException(e);
     }
     values.stream()
-        .map(
-            value ->
-                RANDOM_ASSIGNMENT.matcher(value).matches()
-                    ? value.replaceAll("\\d+$", "drawn")
-                    : value)
+        .map(value ->
+            RANDOM_ASSIGNMENT.matcher(value).matches() ? value.replaceAll("\\d+$", "drawn") : value)
         .sorted()
         .forEach(lines::add);
   }

@@ -186,10 +186,9 @@ final class ProduceFetchTestCases {
                 partitionResponse.logAppendTimeMs(),
                 partitionResponse.logStartOffset(),
                 partitionResponse.recordErrors().stream()
-                    .map(
-                        recordError ->
-                            new Produce.Response.BatchIndexAndErrorMessage(
-                                recordError.batchIndex(), null))
+                    .map(recordError ->
+                        new Produce.Response.BatchIndexAndErrorMessage(
+                            recordError.batchIndex(), null))
                     .toList(),
                 null,
                 partitionResponse.currentLeader()));
@@ -273,9 +272,8 @@ final class ProduceFetchTestCases {
       for (Fetch.Response.FetchableTopicResponse topic : response.responses()) {
         topic
             .partitions()
-            .forEach(
-                partitionResponse ->
-                    description.append(' ').append(text(partitionResponse.records())));
+            .forEach(partitionResponse ->
+                description.append(' ').append(text(partitionResponse.records())));
       }
     }
     record(

@@ -160,9 +160,8 @@ record RawClassicGroupClient(
   private SyncGroup.Request syncRequest(
       String type, String protocol, Map<String, Integer> assignmentSizes) {
     List<SyncGroup.Request.Assignment> assignments = new ArrayList<>();
-    assignmentSizes.forEach(
-        (member, size) ->
-            assignments.add(new SyncGroup.Request.Assignment(member, Bytes.wrap(new byte[size]))));
+    assignmentSizes.forEach((member, size) ->
+        assignments.add(new SyncGroup.Request.Assignment(member, Bytes.wrap(new byte[size]))));
     return new SyncGroup.Request(
         group,
         generation,

@@ -39,17 +39,15 @@ final class RawProtocolTopicCreator {
       RawKafkaConnection connection, Map<String, Map<String, String>> configs, int partitions)
       throws IOException {
     List<CreateTopics.Request.CreatableTopic> topics = new ArrayList<>();
-    configs.forEach(
-        (name, config) -> {
-          List<CreateTopics.Request.CreatableTopicConfig> topicConfigs = new ArrayList<>();
-          topicConfigs.add(new CreateTopics.Request.CreatableTopicConfig("retention.ms", "-1"));
-          config.forEach(
-              (key, value) ->
-                  topicConfigs.add(new CreateTopics.Request.CreatableTopicConfig(key, value)));
-          topics.add(
-              new CreateTopics.Request.CreatableTopic(
-                  name, partitions, (short) 1, List.of(), topicConfigs));
-        });
+    configs.forEach((name, config) -> {
+      List<CreateTopics.Request.CreatableTopicConfig> topicConfigs = new ArrayList<>();
+      topicConfigs.add(new CreateTopics.Request.CreatableTopicConfig("retention.ms", "-1"));
+      config.forEach((key, value) ->
+          topicConfigs.add(new CreateTopics.Request.CreatableTopicConfig(key, value)));
+      topics.add(
+          new CreateTopics.Request.CreatableTopic(
+              name, partitions, (short) 1, List.of(), topicConfigs));
+    });
     connection.sendAndReceive(
         ApiKey.CREATE_TOPICS,
         5,

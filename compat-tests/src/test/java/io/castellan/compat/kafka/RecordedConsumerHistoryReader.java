@@ -102,15 +102,13 @@ final class RecordedConsumerHistoryReader {
   List<long[]> starts(Map<Path, Integer> skipped) {
     List<long[]> starts = new ArrayList<>();
     journals()
-        .forEach(
-            journal ->
-                lines(journal).stream()
-                    .skip(skipped.getOrDefault(journal, 0))
-                    .map(line -> line.split(" ", -1))
-                    .filter(fields -> fields[0].equals("starts"))
-                    .map(
-                        fields -> new long[] {Long.parseLong(fields[1]), Long.parseLong(fields[2])})
-                    .forEach(starts::add));
+        .forEach(journal ->
+            lines(journal).stream()
+                .skip(skipped.getOrDefault(journal, 0))
+                .map(line -> line.split(" ", -1))
+                .filter(fields -> fields[0].equals("starts"))
+                .map(fields -> new long[] {Long.parseLong(fields[1]), Long.parseLong(fields[2])})
+                .forEach(starts::add));
     return starts;
   }
 

@@ -87,11 +87,10 @@ class SchemaRegistryWorkloadTest {
           () -> stored(testClient).size() < highestNumber / 2);
       Map<String, Integer> stored = new HashMap<>();
       stored(testClient).forEach(entry -> mergeEntry(stored, entry));
-      written.forEach(
-          (subject, number) ->
-              assertTrue(
-                  stored.getOrDefault(subject, -1) >= number,
-                  () -> subject + " " + number + " is lost: " + stored));
+      written.forEach((subject, number) ->
+          assertTrue(
+              stored.getOrDefault(subject, -1) >= number,
+              () -> subject + " " + number + " is lost: " + stored));
     } finally {
       writers.forEach(TestServer::kill);
       server.close();

@@ -102,9 +102,8 @@ final class SimulatedGroupMembers implements AutoCloseable {
 
     void heartbeat(RawKafkaConnection connection) throws IOException {
       List<ConsumerGroupHeartbeat.Request.TopicPartitions> owned = new ArrayList<>();
-      ownedPartitions.forEach(
-          (id, partitions) ->
-              owned.add(new ConsumerGroupHeartbeat.Request.TopicPartitions(id, partitions)));
+      ownedPartitions.forEach((id, partitions) ->
+          owned.add(new ConsumerGroupHeartbeat.Request.TopicPartitions(id, partitions)));
       ConsumerGroupHeartbeat.Response response =
           connection.sendAndReceive(
               ApiKey.CONSUMER_GROUP_HEARTBEAT,

@@ -223,13 +223,12 @@ final class StreamsHeartbeatResponseRecorder {
           .append(activeCount(response));
       List<Response.Status> statuses = response.status();
       if (statuses != null) {
-        statuses.forEach(
-            status ->
-                transcript
-                    .append("\n  ")
-                    .append(status.statusCode())
-                    .append(' ')
-                    .append(status.statusDetail()));
+        statuses.forEach(status ->
+            transcript
+                .append("\n  ")
+                .append(status.statusCode())
+                .append(' ')
+                .append(status.statusDetail()));
       }
     }
     transcript.append('\n');

@@ -156,7 +156,8 @@ class StrimziOAuthParityTest {
           %1$soauthbearer.sasl.jaas.config=%2$soauthbearer.OAuthBearer%4$s;
           %1$splain.sasl.jaas.config=%2$splain.Plain%4$s;
           %1$soauthbearer.sasl.server.callback.handler.class=%3$sserver.JaasServerOauthValidatorCallbackHandler
-          %1$splain.sasl.server.callback.handler.class=%3$sserver.plain.JaasServerOauthOverPlainValidatorCallbackHandler"""
+          %1$splain.sasl.server.callback.handler.class=%3$sserver.plain.JaasServerOauthOverPlainValidatorCallbackHandler\
+          """
               .formatted(
                   "listener.name." + name.toLowerCase(Locale.ROOT) + ".", APACHE, STRIMZI, jaas));
     }

@@ -124,14 +124,13 @@ class TransactionStateTopicCompatTest {
             "describe --transactional-id to-be-nobody",
             "describe-producers --topic t --partition 0",
             "find-hanging --broker-id 0")
-        .map(
-            command -> {
-              List<String> arguments = new ArrayList<>();
-              arguments.addAll(List.of("--bootstrap-server", servers.bootstrap()));
-              arguments.addAll(List.of(command.split(" ")));
-              CliToolResult run = client.run(TOOL, arguments, List.of(), false);
-              return "$ " + command + "\n" + run.out() + run.err();
-            })
+        .map(command -> {
+          List<String> arguments = new ArrayList<>();
+          arguments.addAll(List.of("--bootstrap-server", servers.bootstrap()));
+          arguments.addAll(List.of(command.split(" ")));
+          CliToolResult run = client.run(TOOL, arguments, List.of(), false);
+          return "$ " + command + "\n" + run.out() + run.err();
+        })
         .collect(Collectors.joining())
         .replaceAll("(?m)^(0\\s.*\\d{13}\\s+)\\d+ +", "$1DURATION ");
   }

@@ -194,25 +194,22 @@ class ValidatorParityTest {
               .next();
       apache
           .definitions(type)
-          .forEach(
-              (name, key) -> {
-                // Castellan accepts timestamps that are more than an hour ahead.
-                String value =
-                    name.endsWith("timestamp.after.max.ms")
-                        ? Long.toString(Long.MAX_VALUE)
-                        : file.getOrDefault(
-                            name.replace("broker.id", "node.id"), key.defaultText());
-                ConfigEntry entry = described.get(name);
-                String expected = key.internal() ? "unlisted" : key.type() + " " + value;
-                String actual = entry == null ? "unlisted" : entry.type() + " " + entry.value();
-                // Groups also list their internal keys, and name the assignor that they inherit.
-                boolean fuller =
-                    type.equals("GROUP")
-                        && (key.internal() || name.equals("streams.assignor.name"));
-                if (!fuller && !expected.equals(actual)) {
-                  differences.add(type + " " + name + " is " + actual + " instead of " + expected);
-                }
-              });
+          .forEach((name, key) -> {
+            // Castellan accepts timestamps that are more than an hour ahead.
+            String value =
+                name.endsWith("timestamp.after.max.ms")
+                    ? Long.toString(Long.MAX_VALUE)
+                    : file.getOrDefault(name.replace("broker.id", "node.id"), key.defaultText());
+            ConfigEntry entry = described.get(name);
+            String expected = key.internal() ? "unlisted" : key.type() + " " + value;
+            String actual = entry == null ? "unlisted" : entry.type() + " " + entry.value();
+            // Groups also list their internal keys, and name the assignor that they inherit.
+            boolean fuller =
+                type.equals("GROUP") && (key.internal() || name.equals("streams.assignor.name"));
+            if (!fuller && !expected.equals(actual)) {
+              differences.add(type + " " + name + " is " + actual + " instead of " + expected);
+            }
+          });
     }
   }
 
@@ -317,10 +314,9 @@ class ValidatorParityTest {
             .matcher("-1 " + usual + key.allowed() + theirs)
             .results()
             .mapToLong(number -> Long.parseLong(number.group()))
-            .forEach(
-                bound ->
-                    Stream.of(bound - 1, bound, bound + 1, bound * 2)
-                        .forEach(number -> values.add(number.toString())));
+            .forEach(bound ->
+                Stream.of(bound - 1, bound, bound + 1, bound * 2)
+                    .forEach(number -> values.add(number.toString())));
       }
       case DOUBLE -> values.addAll(List.of("-0.1", "0", "1", "1.1", "Infinity"));
       case BOOLEAN -> values.addAll(List.of(" TRUE", "false"));
@@ -338,9 +334,8 @@ class ValidatorParityTest {
           case "message.format.version" ->
               Stream.of("0.", "0.8.", "0.9.", "0.10.", "0.11.", "1.", "2.", "3.", "4.")
                   .flatMap(major -> "0123456789".chars().mapToObj(minor -> major + (char) minor))
-                  .flatMap(
-                      release ->
-                          Stream.of("", ".1", "-IV0", "-IV1", "-IV2", "-IV4").map(release::concat))
+                  .flatMap(release ->
+                      Stream.of("", ".1", "-IV0", "-IV1", "-IV2", "-IV4").map(release::concat))
                   .toList();
           case "leader.replication.throttled.replicas" ->
               List.of("*", "*,", "0:1,", "0:1, 0:1", "*,0:1", "0:");
@@ -516,10 +511,8 @@ class ValidatorParityTest {
   private @Nullable String validate(ConfigResource resource, Map<String, String> values)
       throws Exception {
     List<AlterConfigOp> operations = new ArrayList<>();
-    values.forEach(
-        (key, value) ->
-            operations.add(
-                new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET)));
+    values.forEach((key, value) ->
+        operations.add(new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET)));
     return refusal(
         admin
             .incrementalAlterConfigs(

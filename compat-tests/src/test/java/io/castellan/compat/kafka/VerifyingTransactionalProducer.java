@@ -132,10 +132,8 @@ public final class VerifyingTransactionalProducer implements AutoCloseable {
         () -> {
           contents.clear();
           IntStream.range(0, partitions)
-              .forEach(
-                  partition ->
-                      contents.add(
-                          AckedRecordDurabilityVerifier.read(bootstrap, topic, partition)));
+              .forEach(partition ->
+                  contents.add(AckedRecordDurabilityVerifier.read(bootstrap, topic, partition)));
           long last = new TreeSet<>(committed).last();
           return contents.stream().allMatch(found -> found.containsValue(last));
         });
@@ -147,9 +145,8 @@ public final class VerifyingTransactionalProducer implements AutoCloseable {
           topic + "-" + partition);
     }
     committed.forEach(value -> assertTrue(visible.contains(value), "committed but lost: " + value));
-    visible.forEach(
-        value ->
-            assertTrue(commitRequested.contains(value), "visible but never committed: " + value));
+    visible.forEach(value ->
+        assertTrue(commitRequested.contains(value), "visible but never committed: " + value));
     return contents;
   }
 

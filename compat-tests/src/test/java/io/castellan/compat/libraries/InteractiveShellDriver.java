@@ -30,12 +30,10 @@ final class InteractiveShellDriver implements AutoCloseable {
   void sendAndExpect(String command, String expectedOutput) throws IOException {
     input.write(command + "\n");
     input.flush();
-    Await.eventually(
-        () -> {
-          unread.append(new String(output.readNBytes(output.available()), StandardCharsets.UTF_8));
-          assertTrue(
-              unread.indexOf(expectedOutput) >= 0, () -> command + " printed only:\n" + unread);
-        });
+    Await.eventually(() -> {
+      unread.append(new String(output.readNBytes(output.available()), StandardCharsets.UTF_8));
+      assertTrue(unread.indexOf(expectedOutput) >= 0, () -> command + " printed only:\n" + unread);
+    });
     unread.setLength(0);
   }
 

@@ -292,21 +292,19 @@ class NonJavaKafkaClientsTest {
     command.addAll(List.of(codecs));
     List<String> expected =
         Arrays.stream(codecs)
-            .flatMap(
-                codec ->
-                    IntStream.range(0, COUNT)
-                        .mapToObj(
-                            i ->
-                                codec
-                                    + " key "
-                                    + i
-                                    + "|"
-                                    + codec
-                                    + " value "
-                                    + "x".repeat(50)
-                                    + i
-                                    + "|"
-                                    + headers))
+            .flatMap(codec ->
+                IntStream.range(0, COUNT)
+                    .mapToObj(i ->
+                        codec
+                            + " key "
+                            + i
+                            + "|"
+                            + codec
+                            + " value "
+                            + "x".repeat(50)
+                            + i
+                            + "|"
+                            + headers))
             .toList();
     ExternalProgramRunner.ProgramResult run = ExternalProgramRunner.run(command);
     assertEquals(0, run.status(), run::output);

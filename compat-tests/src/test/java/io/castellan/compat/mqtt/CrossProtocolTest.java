@@ -199,9 +199,8 @@ class CrossProtocolTest {
     properties.builder().headers(null).build().appendPropertyDebugStringTo(text);
     Map<String, Object> headers =
         new TreeMap<>(properties.getHeaders() == null ? Map.of() : properties.getHeaders());
-    headers.replaceAll(
-        (name, value) ->
-            name.equals("x-correlation-id") ? value.toString().length() + " long" : value);
+    headers.replaceAll((name, value) ->
+        name.equals("x-correlation-id") ? value.toString().length() + " long" : value);
     return (text.toString()
                 .replaceAll("timestamp=[A-Z][^,]*", "timestamp")
                 .replaceAll("[\\w-]+=null|[(),]", "")

@@ -157,9 +157,8 @@ class MqttScenariosTest {
       return Stream.of(
               new String(in.readAllBytes(), UTF_8).replaceAll("\n +", " ").split("(?m)^== ", -1))
           .skip(1)
-          .map(
-              text ->
-                  text.lines().filter(line -> !line.isEmpty() && !line.startsWith("#")).toList())
+          .map(text ->
+              text.lines().filter(line -> !line.isEmpty() && !line.startsWith("#")).toList())
           .toList();
     }
   }

@@ -71,37 +71,34 @@ final class ApiSignature {
   /** Returns the lines that an earlier signature lacks. */
   String textWithout(ApiSignature earlier) {
     StringBuilder text = new StringBuilder();
-    linesByType.forEach(
-        (type, lines) -> {
-          Set<String> added = new LinkedHashSet<>(lines);
-          added.removeAll(earlier.linesByType.getOrDefault(type, Set.of()));
-          if (!added.isEmpty()) {
-            text.append(type).append('\n');
-            added.forEach(line -> text.append(INDENT).append(line).append('\n'));
-          }
-        });
+    linesByType.forEach((type, lines) -> {
+      Set<String> added = new LinkedHashSet<>(lines);
+      added.removeAll(earlier.linesByType.getOrDefault(type, Set.of()));
+      if (!added.isEmpty()) {
+        text.append(type).append('\n');
+        added.forEach(line -> text.append(INDENT).append(line).append('\n'));
+      }
+    });
     return text.toString();
   }
 
   /** Returns why a program for this signature might not link or compile with a later version. */
   List<String> breaksIn(ClassLoader later) {
     List<String> breaks = new ArrayList<>();
-    linesByType.forEach(
-        (type, promised) -> {
-          try {
-            Set<String> present = describe(later.loadClass(type), true);
-            promised.stream()
-                .filter(line -> Collections.disjoint(present, compatibleForms(line)))
-                .forEach(line -> breaks.add(type + " has lost: " + line));
-            present.stream()
-                .filter(
-                    line ->
-                        line.matches("(protected )?abstract .*\\(.*") && !promised.contains(line))
-                .forEach(line -> breaks.add(type + " now requires: " + line));
-          } catch (ClassNotFoundException e) {
-            breaks.add(type + " is gone");
-          }
-        });
+    linesByType.forEach((type, promised) -> {
+      try {
+        Set<String> present = describe(later.loadClass(type), true);
+        promised.stream()
+            .filter(line -> Collections.disjoint(present, compatibleForms(line)))
+            .forEach(line -> breaks.add(type + " has lost: " + line));
+        present.stream()
+            .filter(
+                line -> line.matches("(protected )?abstract .*\\(.*") && !promised.contains(line))
+            .forEach(line -> breaks.add(type + " now requires: " + line));
+      } catch (ClassNotFoundException e) {
+        breaks.add(type + " is gone");
+      }
+    });
     return breaks;
   }
 
@@ -128,10 +125,9 @@ final class ApiSignature {
     lines.addAll(fields(hierarchy));
     Stream.concat(Stream.of(type.getDeclaredConstructors()), methods(type))
         .filter(member -> PublicApiScanner.isVisible(member.getModifiers()))
-        .filter(
-            member ->
-                hierarchy.contains(member.getDeclaringClass())
-                    || Modifier.isAbstract(member.getModifiers()))
+        .filter(member ->
+            hierarchy.contains(member.getDeclaringClass())
+                || Modifier.isAbstract(member.getModifiers()))
         .map(ApiSignature::signature)
         .filter(line -> !type.isRecord() || !IN_EVERY_RECORD.matcher(line).matches())
         .sorted()

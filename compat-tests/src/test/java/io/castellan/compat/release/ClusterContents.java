@@ -250,10 +250,8 @@ final class ClusterContents {
               () -> {
                 consumer
                     .poll(Duration.ofMillis(100))
-                    .forEach(
-                        record ->
-                            lines.add(
-                                partition + " " + record.offset() + " " + format.apply(record)));
+                    .forEach(record ->
+                        lines.add(partition + " " + record.offset() + " " + format.apply(record)));
                 return consumer.position(partition) >= end;
               });
           OffsetAndMetadata committed =
@@ -298,10 +296,9 @@ final class ClusterContents {
           return !topics.isEmpty()
               && topics.stream()
                   .flatMap(topic -> topic.partitions().stream())
-                  .allMatch(
-                      partition ->
-                          partition.leader() != null
-                              && partition.isr().size() == partition.replicas().size());
+                  .allMatch(partition ->
+                      partition.leader() != null
+                          && partition.isr().size() == partition.replicas().size());
         });
   }
 

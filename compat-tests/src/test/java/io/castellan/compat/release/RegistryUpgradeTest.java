@@ -107,11 +107,10 @@ class RegistryUpgradeTest {
     var body =
         HttpRequest.BodyPublishers.ofString("{\"schema\":\"" + schema + "\"," + metadata + "}");
     return send(request(node, "/subjects/:.c:" + name + "/versions").POST(body))
-        .thenAccept(
-            json -> {
-              namesById.put(json.replaceFirst(".*\"id\":(\\d+).*", "$1"), name);
-              namesByGuid.put(json.replaceFirst(".*\"guid\":\"([^\"]+).*", "$1"), name);
-            });
+        .thenAccept(json -> {
+          namesById.put(json.replaceFirst(".*\"id\":(\\d+).*", "$1"), name);
+          namesByGuid.put(json.replaceFirst(".*\"guid\":\"([^\"]+).*", "$1"), name);
+        });
   }
 
   private void assertServed(String path, String name) {
@@ -128,10 +127,9 @@ class RegistryUpgradeTest {
 
   private CompletableFuture<String> send(HttpRequest.Builder request) {
     return http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
-        .thenApply(
-            response -> {
-              assertEquals(200, response.statusCode(), response::body);
-              return response.body();
-            });
+        .thenApply(response -> {
+          assertEquals(200, response.statusCode(), response::body);
+          return response.body();
+        });
   }
 }

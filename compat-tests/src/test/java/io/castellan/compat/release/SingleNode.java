@@ -254,13 +254,8 @@ final class SingleNode implements AutoCloseable {
     byte[] data = session.getData(path, false, stat);
     List<String> acl =
         session.getACL(path, stat).stream()
-            .map(
-                entry ->
-                    entry.getId().getScheme()
-                        + ":"
-                        + entry.getId().getId()
-                        + ":"
-                        + entry.getPerms())
+            .map(entry ->
+                entry.getId().getScheme() + ":" + entry.getId().getId() + ":" + entry.getPerms())
             .sorted()
             .toList();
     lines.add(

@@ -476,11 +476,10 @@ class StoredDataTest {
         .describeConfigs(resources)
         .all()
         .get()
-        .forEach(
-            (resource, config) ->
-                config.entries().stream()
-                    .filter(entry -> entry.source().name().startsWith("DYNAMIC"))
-                    .forEach(entry -> lines.add(entry.name() + "=" + entry.value())));
+        .forEach((resource, config) ->
+            config.entries().stream()
+                .filter(entry -> entry.source().name().startsWith("DYNAMIC"))
+                .forEach(entry -> lines.add(entry.name() + "=" + entry.value())));
     return List.copyOf(lines);
   }
 

@@ -150,12 +150,11 @@ class ObjectStoreContractTest {
     ObjectStore store = open(kind);
     IOException reason = new IOException("no longer the leader");
     UploadThrottle cancel =
-        afterFirstPart(
-            bytes -> {
-              assertEquals(List.of(key), store.listUploads(prefix));
-              assertEquals(List.of(), store.list(prefix));
-              throw reason;
-            });
+        afterFirstPart(bytes -> {
+          assertEquals(List.of(key), store.listUploads(prefix));
+          assertEquals(List.of(), store.list(prefix));
+          throw reason;
+        });
 
     assertSame(reason, assertThrows(IOException.class, () -> store.put(key, DATA, cancel)));
     assertEquals(List.of(), store.listUploads(prefix));
@@ -167,12 +166,11 @@ class ObjectStoreContractTest {
   void abortsOnlyTheUploadsUnderAPrefix(Kind kind) throws IOException {
     ObjectStore store = open(kind);
     UploadThrottle abort =
-        afterFirstPart(
-            bytes -> {
-              assertEquals(0, store.abortUploads(prefix + "1"));
-              assertEquals(1, store.abortUploads(prefix + "0/seg"));
-              assertEquals(0, store.abortUploads(key));
-            });
+        afterFirstPart(bytes -> {
+          assertEquals(0, store.abortUploads(prefix + "1"));
+          assertEquals(1, store.abortUploads(prefix + "0/seg"));
+          assertEquals(0, store.abortUploads(key));
+        });
 
     assertFails("Cannot write " + key, () -> store.put(key, DATA, abort));
     assertEquals(List.of(), store.list(prefix));

@@ -192,12 +192,11 @@ class TieredFaultsTest {
       Map<TopicPartition, Long> ends = new HashMap<>();
       PARTITIONS.forEach(partition -> ends.put(partition, offset(partition, OffsetSpec.latest())));
 
-      ends.forEach(
-          (partition, end) ->
-              Await.until(
-                  "the records of " + partition + " to leave the leader",
-                  TIMEOUT,
-                  () -> offset(partition, OffsetSpec.earliestLocal()) >= end * 0.7));
+      ends.forEach((partition, end) ->
+          Await.until(
+              "the records of " + partition + " to leave the leader",
+              TIMEOUT,
+              () -> offset(partition, OffsetSpec.earliestLocal()) >= end * 0.7));
       large.stopAndVerify();
       reader.stopAndVerify(small.stopAndVerify());
       transactionReader.stopAndVerify(transactions.stopAndVerify());

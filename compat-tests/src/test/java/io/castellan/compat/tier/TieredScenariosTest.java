@@ -503,9 +503,8 @@ class TieredScenariosTest {
         List.of(
             "0-2 COPY_SEGMENT_FINISHED", "3-5 COPY_SEGMENT_FINISHED", "6-8 COPY_SEGMENT_FINISHED"),
         segments(topic).stream()
-            .map(
-                segment ->
-                    segment.startOffset() + "-" + segment.endOffset() + " " + segment.state())
+            .map(segment ->
+                segment.startOffset() + "-" + segment.endOffset() + " " + segment.state())
             .toList());
     topic.delete();
     store.awaitSegments(topic);

@@ -438,16 +438,15 @@ interface AdminCommandScenarios {
   private Set<String> aclsOfBob() throws Exception {
     return admin().describeAcls(AclBindingFilter.ANY).values().get().stream()
         .filter(acl -> acl.entry().principal().equals("User:bob"))
-        .map(
-            acl ->
-                "%s %s %s %s %s %s"
-                    .formatted(
-                        acl.entry().permissionType(),
-                        acl.entry().operation(),
-                        acl.pattern().resourceType(),
-                        acl.pattern().patternType(),
-                        acl.pattern().name(),
-                        acl.entry().host()))
+        .map(acl ->
+            "%s %s %s %s %s %s"
+                .formatted(
+                    acl.entry().permissionType(),
+                    acl.entry().operation(),
+                    acl.pattern().resourceType(),
+                    acl.pattern().patternType(),
+                    acl.pattern().name(),
+                    acl.entry().host()))
         .collect(Collectors.toSet());
   }
 

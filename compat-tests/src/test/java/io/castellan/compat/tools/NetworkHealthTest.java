@@ -89,13 +89,9 @@ class NetworkHealthTest {
 
   @Test
   void brokerThatItsPeersCannotCallIsNoSuccessor() throws Exception {
-    startBrokers(
-        id ->
-            Map.of(
-                "control.plane.listener.name",
-                "CONTROL",
-                "min.insync.replicas",
-                id == 1 ? "3" : "1"));
+    startBrokers(id ->
+        Map.of(
+            "control.plane.listener.name", "CONTROL", "min.insync.replicas", id == 1 ? "3" : "1"));
     String target = "--bootstrap-server " + addresses.get(1);
     expect(0, "HEALTHY", target + " --wait 60");
     // Only broker 1 needs all replicas, and it would lead next.

@@ -211,12 +211,11 @@ class SecuredCommandsTest implements AdminCommandScenarios, ClusterCommandScenar
   }
 
   private static void assertGuestHealth(int exitCode, String text) {
-    Await.eventually(
-        () -> {
-          var result = cluster.run(SecuredCluster.GUEST, "", "health", "--ignore=log_dir_filling");
-          assertEquals(exitCode, result.exitCode(), result::toString);
-          assertTrue(result.out().contains(text), result::toString);
-        });
+    Await.eventually(() -> {
+      var result = cluster.run(SecuredCluster.GUEST, "", "health", "--ignore=log_dir_filling");
+      assertEquals(exitCode, result.exitCode(), result::toString);
+      assertTrue(result.out().contains(text), result::toString);
+    });
   }
 
   @Test

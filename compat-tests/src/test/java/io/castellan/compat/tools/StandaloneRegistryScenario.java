@@ -81,13 +81,11 @@ final class StandaloneRegistryScenario implements AutoCloseable {
           schema(i), register(urls.get(random.nextInt(3)), "s" + random.nextInt(2), schema(i), 5));
     }
     Map<Integer, String> acknowledged = new TreeMap<>();
-    writes.forEach(
-        (schema, pending) -> {
-          JsonNode response = pending.join();
-          assertTrue(response.has("id"), response::toString);
-          assertNull(
-              acknowledged.put(response.path("id").asInt(), response.path("version") + schema));
-        });
+    writes.forEach((schema, pending) -> {
+      JsonNode response = pending.join();
+      assertTrue(response.has("id"), response::toString);
+      assertNull(acknowledged.put(response.path("id").asInt(), response.path("version") + schema));
+    });
     useCommands(urls.get(0), directory);
     acknowledged.put(WRITES + 1, "1\"string\"");
     joinAsConfluentsRegistry();
@@ -173,11 +171,10 @@ final class StandaloneRegistryScenario implements AutoCloseable {
     var request =
         HttpRequest.newBuilder(URI.create(url + "/subjects/" + subject + "/versions")).POST(body);
     return http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofByteArray())
-        .thenCompose(
-            response ->
-                response.statusCode() >= 500 && retries > 0
-                    ? register(url, subject, schema, retries - 1)
-                    : CompletableFuture.completedFuture(RegistryJson.parse(response.body())));
+        .thenCompose(response ->
+            response.statusCode() >= 500 && retries > 0
+                ? register(url, subject, schema, retries - 1)
+                : CompletableFuture.completedFuture(RegistryJson.parse(response.body())));
   }
 
   private void joinAsConfluentsRegistry() throws Exception {

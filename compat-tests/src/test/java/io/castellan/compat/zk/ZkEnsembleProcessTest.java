@@ -71,13 +71,9 @@ class ZkEnsembleProcessTest {
               .map(port -> "127.0.0.1:" + port)
               .collect(Collectors.joining(","));
       CompletableFuture<CliToolResult> client =
-          CompletableFuture.supplyAsync(
-              () ->
-                  clients.run(
-                      ZkSessionSurvivalChecker.class.getName(),
-                      List.of(connect),
-                      List.of(),
-                      false));
+          CompletableFuture.supplyAsync(() ->
+              clients.run(
+                  ZkSessionSurvivalChecker.class.getName(), List.of(connect), List.of(), false));
       int other = leader == 1 ? 3 : 1;
       Await.until(
           "the client to create its znodes",

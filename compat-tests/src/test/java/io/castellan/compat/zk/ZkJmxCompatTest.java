@@ -103,13 +103,12 @@ class ZkJmxCompatTest {
     List<String> lines = new ArrayList<>();
     beans
         .describe()
-        .forEach(
-            (key, value) -> {
-              String name = key.substring(key.lastIndexOf('/') + 1);
-              if (!omitted.contains(name)) {
-                lines.add(key + " " + comparable(name, value));
-              }
-            });
+        .forEach((key, value) -> {
+          String name = key.substring(key.lastIndexOf('/') + 1);
+          if (!omitted.contains(name)) {
+            lines.add(key + " " + comparable(name, value));
+          }
+        });
     lines.add("approximateDataSize() = " + beans.invoke("InMemoryDataTree", "approximateDataSize"));
     return lines;
   }

@@ -21,12 +21,11 @@ final class ZkLinks implements AutoCloseable {
 
   /** Cuts the links between these servers and the rest. They can still reach each other. */
   void isolate(List<Integer> ids) {
-    proxies.forEach(
-        (link, proxy) -> {
-          if (ids.contains(link.from) != ids.contains(link.to)) {
-            proxy.dropAllTraffic();
-          }
-        });
+    proxies.forEach((link, proxy) -> {
+      if (ids.contains(link.from) != ids.contains(link.to)) {
+        proxy.dropAllTraffic();
+      }
+    });
   }
 
   void restore() {

@@ -110,9 +110,8 @@ class ZkMonitoringCompatTest {
         CastellanLauncher.zooKeeper(directory, port, lines(adminPort, outputVersion))) {
       Map<String, List<String>> castellan = sections(observe(release, port, adminPort, commands));
       assertEquals(apache.keySet(), castellan.keySet());
-      apache.forEach(
-          (name, expected) ->
-              compareSection(release, name, expected, requireNonNull(castellan.get(name))));
+      apache.forEach((name, expected) ->
+          compareSection(release, name, expected, requireNonNull(castellan.get(name))));
       assertEquals(List.of(), differences);
     }
   }

@@ -246,14 +246,13 @@ final class ZkNullRequestFieldCases {
       SCHEMES.forEach(
           scheme -> add(RawZkRequestFactory.auth(scheme, blank), RawZkRequestFactory.whoAmI()));
     }
-    NULL_AND_EMPTY_DATA.forEach(
-        token ->
-            add(
-                new RawZkRequest(
-                    "sasl " + Arrays.toString(token),
-                    102,
-                    new JuteRequestBytesBuilder().writeBuffer(token),
-                    "b")));
+    NULL_AND_EMPTY_DATA.forEach(token ->
+        add(
+            new RawZkRequest(
+                "sasl " + Arrays.toString(token),
+                102,
+                new JuteRequestBytesBuilder().writeBuffer(token),
+                "b")));
   }
 
   private void reconfig() {
@@ -275,9 +274,8 @@ final class ZkNullRequestFieldCases {
       JuteRequestBytesBuilder body, @Nullable List<AclEntry> acl) {
     body.writeInt(acl == null ? -1 : acl.size());
     if (acl != null) {
-      acl.forEach(
-          entry ->
-              body.writeInt(entry.perms()).writeString(entry.scheme()).writeString(entry.id()));
+      acl.forEach(entry ->
+          body.writeInt(entry.perms()).writeString(entry.scheme()).writeString(entry.id()));
     }
     return body;
   }

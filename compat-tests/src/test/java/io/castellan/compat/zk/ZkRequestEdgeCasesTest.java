@@ -161,10 +161,9 @@ class ZkRequestEdgeCasesTest {
                         RawZkRequestFactory.multi(failing.toArray(RawZkRequest[]::new)))));
             List<RawZkRequest> creates =
                 IntStream.range(0, count / 4)
-                    .mapToObj(
-                        i ->
-                            RawZkRequestFactory.create(
-                                1, "/many/" + i, null, RawZkRequestFactory.OPEN, 0))
+                    .mapToObj(i ->
+                        RawZkRequestFactory.create(
+                            1, "/many/" + i, null, RawZkRequestFactory.OPEN, 0))
                     .collect(Collectors.toList());
             lines.addAll(
                 summary(
@@ -192,15 +191,14 @@ class ZkRequestEdgeCasesTest {
   /** Abbreviates long responses to their start, end and hash. */
   private static List<String> summary(RawZkSession.ExchangeResult result) {
     return result.lines().stream()
-        .map(
-            line ->
-                line.length() < 2000
-                    ? line
-                    : line.substring(0, 200)
-                        + " ... "
-                        + line.substring(line.length() - 200)
-                        + " hash "
-                        + line.hashCode())
+        .map(line ->
+            line.length() < 2000
+                ? line
+                : line.substring(0, 200)
+                    + " ... "
+                    + line.substring(line.length() - 200)
+                    + " hash "
+                    + line.hashCode())
         .toList();
   }
 
@@ -281,11 +279,10 @@ class ZkRequestEdgeCasesTest {
   @Test
   void sequenceNumbersAndVersionsOverflowLikeApache() throws Exception {
     try (ApacheAndCastellanZkServers overflowing =
-        new ApacheAndCastellanZkServers(
-            directory -> {
-              ZkCounterOverflowFixture.writeLog(directory);
-              return List.of("snapshot.trust.empty=true");
-            })) {
+        new ApacheAndCastellanZkServers(directory -> {
+          ZkCounterOverflowFixture.writeLog(directory);
+          return List.of("snapshot.trust.empty=true");
+        })) {
       overflowing.assertSameResults(
           "requests-overflow",
           port -> {

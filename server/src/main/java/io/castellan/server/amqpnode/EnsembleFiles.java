@@ -61,14 +61,13 @@ final class EnsembleFiles {
           files
               .filter(file -> version(file) >= 0)
               .max(Comparator.comparingLong(EnsembleFiles::version))
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          directory
-                              + " has no "
-                              + DYNAMIC
-                              + "* file. "
-                              + RabbitWording.RESTORE_OR_REJOIN));
+              .orElseThrow(() ->
+                  new IOException(
+                      directory
+                          + " has no "
+                          + DYNAMIC
+                          + "* file. "
+                          + RabbitWording.RESTORE_OR_REJOIN));
     }
     // The pointer is an absolute path, and the directory may have been moved.
     Path zooCfg = directory.resolve(ZOO_CFG);

@@ -47,20 +47,18 @@ public final class ControllerScramUsers {
   public static Map<String, Map<String, String>> withListedUsers(
       Map<String, Map<String, String>> users, Settings settings, List<ScramHash> hashes) {
     InitialScramUsers.credentials(settings)
-        .forEach(
-            (user, stored) ->
-                stored.forEach(users.computeIfAbsent(user, name -> new TreeMap<>())::putIfAbsent));
+        .forEach((user, stored) ->
+            stored.forEach(users.computeIfAbsent(user, name -> new TreeMap<>())::putIfAbsent));
     String listed = settings.originals().get(InitialScramUsers.KEY);
     if (listed == null) {
       return users;
     }
     for (ScramHash hash : hashes) {
       InitialScramUsers.parse(listed)
-          .forEach(
-              (user, password) ->
-                  users
-                      .computeIfAbsent(user, name -> new TreeMap<>())
-                      .computeIfAbsent(hash.mechanism(), mechanism -> credential(hash, password)));
+          .forEach((user, password) ->
+              users
+                  .computeIfAbsent(user, name -> new TreeMap<>())
+                  .computeIfAbsent(hash.mechanism(), mechanism -> credential(hash, password)));
     }
     return users;
   }

@@ -119,12 +119,11 @@ final class EnsembleInitializer implements AutoCloseable {
     znodes.add(znode(EntityConfigZnode.ROOT, null));
     znodes.add(znode(EntityConfigZnode.USERS, null));
     ControllerScramUsers.initialCredentials(config)
-        .forEach(
-            (user, credentials) ->
-                znodes.add(
-                    znode(
-                        EntityConfigZnode.path(ConfigEntity.user(user)),
-                        EntityConfigZnode.encode(credentials))));
+        .forEach((user, credentials) ->
+            znodes.add(
+                znode(
+                    EntityConfigZnode.path(ConfigEntity.user(user)),
+                    EntityConfigZnode.encode(credentials))));
     ZkOperationResult<Multi.Response> result = call(done -> zk.multi(znodes, done));
     if (!result.isOk() && result.error() != KeeperError.NODE_EXISTS) {
       throw new BrokerClusterJoinException(

@@ -101,12 +101,10 @@ public final class EnsembleStorage {
   public static void writeScramCredentials(
       KraftDataDirectoryContents directories, Map<String, Map<String, String>> users) {
     StringBuilder text = new StringBuilder();
-    users.forEach(
-        (user, credentials) ->
-            credentials.forEach(
-                (mechanism, credential) ->
-                    text.append(String.join(" ", ConfigPaths.sanitize(user), mechanism, credential))
-                        .append('\n')));
+    users.forEach((user, credentials) ->
+        credentials.forEach((mechanism, credential) ->
+            text.append(String.join(" ", ConfigPaths.sanitize(user), mechanism, credential))
+                .append('\n')));
     createEnsembleDir(directories);
     new CheckpointFile(scramFile(directories)).write(text.toString());
   }

@@ -107,14 +107,13 @@ final class QuorumDescriber implements MetadataQuorumDescriber {
       var unused = result.thenRun(() -> timeout.cancel(false));
       var unusedToo =
           describeIfLeader()
-              .thenAccept(
-                  local -> {
-                    if (local.isPresent()) {
-                      result.complete(local);
-                    } else {
-                      requestFromControllers(result);
-                    }
-                  });
+              .thenAccept(local -> {
+                if (local.isPresent()) {
+                  result.complete(local);
+                } else {
+                  requestFromControllers(result);
+                }
+              });
     }
     return shared;
   }
@@ -191,14 +190,13 @@ final class QuorumDescriber implements MetadataQuorumDescriber {
             }
           };
       Future<Channel> connection = new Dialer().connect(bootstrap, address);
-      connection.addListener(
-          done -> {
-            if (done.isSuccess()) {
-              connection.getNow().closeFuture().addListener(closed -> onEnd.run());
-            } else {
-              onEnd.run();
-            }
-          });
+      connection.addListener(done -> {
+        if (done.isSuccess()) {
+          connection.getNow().closeFuture().addListener(closed -> onEnd.run());
+        } else {
+          onEnd.run();
+        }
+      });
       var unused = result.thenRun(() -> Dialer.close(connection));
     }
   }

@@ -86,12 +86,11 @@ final class ClusterChoice {
 
   private @Nullable ControllerAnswer elect(Map<Integer, ControllerAnswer> answers) {
     TreeMap<Integer, String> votes = new TreeMap<>();
-    answers.forEach(
-        (id, answer) -> {
-          if (answer.kind() == Kind.NEW) {
-            votes.put(id, answer.detail());
-          }
-        });
+    answers.forEach((id, answer) -> {
+      if (answer.kind() == Kind.NEW) {
+        votes.put(id, answer.detail());
+      }
+    });
     if (2 * (votes.size() + 1) <= controllerCount) {
       return null;
     }

@@ -93,10 +93,8 @@ final class ClusterFinder implements AutoCloseable {
     NettyTransport transport = resources.add(NettyTransport.open("controller-io", 1));
     NettyTransport outbound = transport.withSecurity(security.connecting());
     Map<Integer, ControllerProbe> probes = new TreeMap<>();
-    others.forEach(
-        (id, address) ->
-            probes.put(
-                id, resources.add(new ControllerProbe(outbound, codecs, address, clusterId))));
+    others.forEach((id, address) ->
+        probes.put(id, resources.add(new ControllerProbe(outbound, codecs, address, clusterId))));
     if (isVoter) {
       listen(transport, security);
     }

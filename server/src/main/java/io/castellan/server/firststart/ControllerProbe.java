@@ -121,12 +121,11 @@ final class ControllerProbe implements AutoCloseable {
                   }
                 });
     Future<Channel> connect = dialer.connect(bootstrap, remote);
-    connect.addListener(
-        done -> {
-          if (!done.isSuccess()) {
-            result.complete(new ControllerAnswer(Kind.SILENT, done.cause().toString()));
-          }
-        });
+    connect.addListener(done -> {
+      if (!done.isSuccess()) {
+        result.complete(new ControllerAnswer(Kind.SILENT, done.cause().toString()));
+      }
+    });
     transport
         .eventLoops()
         .schedule(

@@ -28,9 +28,9 @@ import java.util.Map;
 import java.util.function.ObjIntConsumer;
 
 /**
- * The training run from which the JVM creates a class data archive or an
- * ahead-of-time cache. It starts ZooKeeper and a broker in an empty directory, sends them the most
- * common requests and stops them again. {@code class-archiver.sh} runs it once per build.
+ * The training run from which the JVM creates a class data archive or an ahead-of-time cache. It
+ * starts ZooKeeper and a broker in an empty directory, sends them the most common requests and
+ * stops them again. {@code class-archiver.sh} runs it once per build.
  */
 public final class ClassArchive {
   static final int TIMEOUT_MS = 60_000;

@@ -183,14 +183,13 @@ final class BrokerSupervisor implements AutoCloseable {
       return;
     }
     CompletableFuture<Void> closed = new CompletableFuture<>();
-    lane.execute(
-        () -> {
-          try {
-            stopBroker();
-          } finally {
-            closed.complete(null);
-          }
-        });
+    lane.execute(() -> {
+      try {
+        stopBroker();
+      } finally {
+        closed.complete(null);
+      }
+    });
     closed.join();
     lane.close();
   }

@@ -96,12 +96,11 @@ public final class NodeHealth implements HealthSource, AutoCloseable {
     if (now != null && (before == null || before.isStuck() != now.isStuck())) {
       // On another thread, because the stalled one may be waiting for the log.
       BlockingTaskThreadPools.bulk()
-          .execute(
-              () ->
-                  log.warn(
-                      "The node is not {}: {}. Check its disks. If they work, take a thread dump with kill -3, and restart it",
-                      now.isStuck() ? "live" : "ready",
-                      now.reason()));
+          .execute(() ->
+              log.warn(
+                  "The node is not {}: {}. Check its disks. If they work, take a thread dump with kill -3, and restart it",
+                  now.isStuck() ? "live" : "ready",
+                  now.reason()));
     }
     lane.schedule(WATCHDOG_INTERVAL_MS, () -> watch(watchdog));
   }

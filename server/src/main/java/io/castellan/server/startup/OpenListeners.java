@@ -147,10 +147,8 @@ final class OpenListeners {
   private List<String> describe() {
     List<Open> forClients =
         found.stream()
-            .filter(
-                open ->
-                    open.listener().equals(CLIENT_PORT)
-                        || open.listener().startsWith(KAFKA_LISTENER))
+            .filter(open ->
+                open.listener().equals(CLIENT_PORT) || open.listener().startsWith(KAFKA_LISTENER))
             .toList();
     List<String> warnings = new ArrayList<>();
     if (forClients.size() > 1) {

@@ -129,10 +129,8 @@ public final class SideDoors {
             .allMatch(
                 server -> OpenListeners.isLoopback(server.host()) || hosts.contains(server.host()))
         && broker.zooKeeper().servers().stream()
-            .anyMatch(
-                server ->
-                    server.port() == local.listener().port()
-                        || server.port() == local.tls().port());
+            .anyMatch(server ->
+                server.port() == local.listener().port() || server.port() == local.tls().port());
   }
 
   /** An open controller does not know that its brokers are secured. */
@@ -160,19 +158,18 @@ public final class SideDoors {
           "User:ANONYMOUS is a super user, so no ACL applies to a client without a login. Give the nodes a login on every listener, and remove it from super.users");
     }
     listeners(config)
-        .forEach(
-            (name, security) -> {
-              ListenerSecurity.Sasl sasl = security.sasl();
-              if (sasl != null
-                  && sasl.mechanisms().contains("OAUTHBEARER")
-                  && sasl.jwtValidation() == null
-                  && !sasl.strimzi().bearer()) {
-                found.add(
-                    "The listener "
-                        + name
-                        + " accepts unsigned OAUTHBEARER tokens, so its clients can claim any name. Set sasl.oauthbearer.jwks.endpoint.url, or remove the mechanism");
-              }
-            });
+        .forEach((name, security) -> {
+          ListenerSecurity.Sasl sasl = security.sasl();
+          if (sasl != null
+              && sasl.mechanisms().contains("OAUTHBEARER")
+              && sasl.jwtValidation() == null
+              && !sasl.strimzi().bearer()) {
+            found.add(
+                "The listener "
+                    + name
+                    + " accepts unsigned OAUTHBEARER tokens, so its clients can claim any name. Set sasl.oauthbearer.jwks.endpoint.url, or remove the mechanism");
+          }
+        });
   }
 
   private void checkConsole() {

@@ -149,10 +149,9 @@ public final class VolumeCheck {
   /** A Kafka directory tolerates no foreign subdirectory, and two on one disk gain nothing. */
   private boolean canShare(Path volume, DataDir dir) {
     return dirsOn(volume)
-        .noneMatch(
-            other ->
-                other.key.equals(dir.key)
-                    || (other.path.equals(volume) && KAFKA_FILE.equals(other.marker)));
+        .noneMatch(other ->
+            other.key.equals(dir.key)
+                || (other.path.equals(volume) && KAFKA_FILE.equals(other.marker)));
   }
 
   private String adviceToUse(Path volume, DataDir dir, List<Path> unused) {

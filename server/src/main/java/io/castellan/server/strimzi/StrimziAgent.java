@@ -130,32 +130,30 @@ final class StrimziAgent implements AutoCloseable {
           metrics
               .read()
               .orTimeout(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-              .whenComplete(
-                  (snapshot, failure) -> {
-                    if (failure == null) {
-                      respondState(call, sum(snapshot, "BrokerState"), snapshot);
-                    } else {
-                      call.respond(503, "text/plain", "The broker's state is unknown\n");
-                    }
-                  });
+              .whenComplete((snapshot, failure) -> {
+                if (failure == null) {
+                  respondState(call, sum(snapshot, "BrokerState"), snapshot);
+                } else {
+                  call.respond(503, "text/plain", "The broker's state is unknown\n");
+                }
+              });
     }
   }
 
   /** The operator rejects any further field. */
   private static void respondState(HttpCall call, int state, MetricsSnapshot metrics) {
     byte[] body =
-        JsonFactories.writeObject(
-            json -> {
-              json.writeNumberField("brokerState", state);
-              if (state == BrokerState.RECOVERY.code()) {
-                json.writeObjectFieldStart("recoveryState");
-                for (String name :
-                    new String[] {"remainingLogsToRecover", "remainingSegmentsToRecover"}) {
-                  json.writeNumberField(name, sum(metrics, name));
-                }
-                json.writeEndObject();
-              }
-            });
+        JsonFactories.writeObject(json -> {
+          json.writeNumberField("brokerState", state);
+          if (state == BrokerState.RECOVERY.code()) {
+            json.writeObjectFieldStart("recoveryState");
+            for (String name :
+                new String[] {"remainingLogsToRecover", "remainingSegmentsToRecover"}) {
+              json.writeNumberField(name, sum(metrics, name));
+            }
+            json.writeEndObject();
+          }
+        });
     call.respond(200, "application/json", new String(body, UTF_8));
   }
 

@@ -156,18 +156,17 @@ public final class StrimziPod {
    * end.
    */
   private static void rejectDynamicSecrets(Map<String, String> written) {
-    written.forEach(
-        (key, text) -> {
-          if (ConfigProviderResolver.refersToSecret(written, text)
-              && !key.startsWith("castellan.")
-              && ConfigTable.broker().find(key) != null
-              && !DynamicBrokerConfigKeys.isReadOnly(key)) {
-            throw new ConfigException(
-                "spec.kafka.config of the Kafka resource takes "
-                    + key
-                    + " from a Secret. The operator sets that key as a dynamic config, which may not read Secrets. Give the value itself");
-          }
-        });
+    written.forEach((key, text) -> {
+      if (ConfigProviderResolver.refersToSecret(written, text)
+          && !key.startsWith("castellan.")
+          && ConfigTable.broker().find(key) != null
+          && !DynamicBrokerConfigKeys.isReadOnly(key)) {
+        throw new ConfigException(
+            "spec.kafka.config of the Kafka resource takes "
+                + key
+                + " from a Secret. The operator sets that key as a dynamic config, which may not read Secrets. Give the value itself");
+      }
+    });
   }
 
   private ServerConfig load(Map<String, String> environment, Map<String, String> properties) {

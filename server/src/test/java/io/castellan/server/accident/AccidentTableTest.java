@@ -106,12 +106,11 @@ class AccidentTableTest {
 
     String selected = System.getProperty("castellan.cells", String.join("|", QUICK));
     List<DynamicTest> tests = new ArrayList<>();
-    cells.forEach(
-        (name, cell) -> {
-          if (name.matches(selected)) {
-            tests.add(DynamicTest.dynamicTest(name, runners.submit(cell)::get));
-          }
-        });
+    cells.forEach((name, cell) -> {
+      if (name.matches(selected)) {
+        tests.add(DynamicTest.dynamicTest(name, runners.submit(cell)::get));
+      }
+    });
     assertFalse(tests.isEmpty(), () -> "No cell matches. There are " + cells.keySet());
     return tests.stream();
   }

@@ -139,10 +139,9 @@ class BackupAccidentsTest {
     Instant time = Instant.now().minusSeconds(60);
     try (var producer = cluster.producer(Map.of("linger.ms", 10_000, "compression.type", "zstd"))) {
       Stream.of(-1, 0, 1, -1)
-          .forEach(
-              delta ->
-                  producer.send(
-                      new ProducerRecord<>("timed", 0, time.toEpochMilli() + delta, "k", "v")));
+          .forEach(delta ->
+              producer.send(
+                  new ProducerRecord<>("timed", 0, time.toEpochMilli() + delta, "k", "v")));
     }
     cluster.commit("timed", 4);
     backup("--topic timed").expect(0);
@@ -394,20 +393,18 @@ class BackupAccidentsTest {
       Await.eventually(() -> schemas.write(ledger, 0));
       assertTrue(schemas.read().entrySet().containsAll(ledger.acknowledged().entrySet()));
       fresh.set("_schemas", TopicConfig.COPY_KEY, "elsewhere");
-      Await.eventually(
-          () ->
-              assertTrue(
-                  assertThrows(AssertionError.class, () -> schemas.write(ledger, 0))
-                      .toString()
-                      .contains("is read-only until")));
+      Await.eventually(() ->
+          assertTrue(
+              assertThrows(AssertionError.class, () -> schemas.write(ledger, 0))
+                  .toString()
+                  .contains("is read-only until")));
       assertEquals(200, manage(fresh, "GET", "queues/%2F/jobs"));
       assertEquals("0a", fresh.read("own-stream"));
       assertEquals(204, manage(fresh, "DELETE", "queues/%2F/shared-stream"));
       assertEquals(204, manage(fresh, "DELETE", "queues/%2F/own-stream"));
-      Await.eventually(
-          () ->
-              assertEquals(
-                  Set.of("_schemas", "shared-stream"), fresh.admin.listTopics().names().get()));
+      Await.eventually(() ->
+          assertEquals(
+              Set.of("_schemas", "shared-stream"), fresh.admin.listTopics().names().get()));
       assertEquals(before.getACL("/queue", null), after.getACL("/queue", null));
       assertEquals(1, after.getData("/queue", false, null)[0]);
       assertEquals(before.getChildren("/queue", false), after.getChildren("/queue", false));

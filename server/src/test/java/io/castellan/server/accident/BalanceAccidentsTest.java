@@ -254,10 +254,9 @@ class BalanceAccidentsTest {
   private static DescribeQuorum.Response onlyCaughtUp(int current) {
     var nodes =
         Stream.of(1, 2, 3, 4)
-            .map(
-                id ->
-                    new DescribeQuorum.Response.ReplicaState(
-                        id, Uuid.ZERO, 0, 60_000, id == current ? 60_000 : 0))
+            .map(id ->
+                new DescribeQuorum.Response.ReplicaState(
+                    id, Uuid.ZERO, 0, 60_000, id == current ? 60_000 : 0))
             .toList();
     var quorum =
         new DescribeQuorum.Response.Partition(0, (short) 0, null, current, 1, 0, nodes, List.of());
@@ -291,12 +290,11 @@ class BalanceAccidentsTest {
                 size.apply(dir),
                 size.apply(dir) - logBytes(dir),
                 false);
-    return call.map(
-        result ->
-            result instanceof DescribeLogDirs.Response dirs
-                ? new DescribeLogDirs.Response(
-                    0, dirs.errorCode(), dirs.results().stream().map(change).toList())
-                : result);
+    return call.map(result ->
+        result instanceof DescribeLogDirs.Response dirs
+            ? new DescribeLogDirs.Response(
+                0, dirs.errorCode(), dirs.results().stream().map(change).toList())
+            : result);
   }
 
   private static BalancePlan plan(ClusterClient client, BalanceGoal goal) {
@@ -382,10 +380,9 @@ class BalanceAccidentsTest {
   private static boolean hasArrived(Move move, ClusterLoad load) {
     var locations = requireNonNull(load.partitions().get(move.partition())).locations();
     return move.directories().entrySet().stream()
-        .allMatch(
-            target ->
-                new ClusterLoad.Location(target.getValue(), target.getValue())
-                    .equals(locations.get(target.getKey())));
+        .allMatch(target ->
+            new ClusterLoad.Location(target.getValue(), target.getValue())
+                .equals(locations.get(target.getKey())));
   }
 
   /** Starts a slow run, and kills it while replicas move between disks. */
@@ -495,12 +492,11 @@ class BalanceAccidentsTest {
         cluster,
         (broker, call) ->
             broker == 2
-                ? call.map(
-                    result ->
-                        result instanceof DescribedConfig config
-                                && config.target().equals(ConfigTarget.ALL_BROKERS)
-                            ? undocumented(config, hides)
-                            : result)
+                ? call.map(result ->
+                    result instanceof DescribedConfig config
+                            && config.target().equals(ConfigTarget.ALL_BROKERS)
+                        ? undocumented(config, hides)
+                        : result)
                 : call);
   }
 
@@ -508,10 +504,9 @@ class BalanceAccidentsTest {
     return new DescribedConfig(
         config.target(),
         config.entries().stream()
-            .map(
-                e ->
-                    new DescribedConfig.Entry(
-                        e.name(), hides ? null : e.value(), e.source(), hides, hides, ""))
+            .map(e ->
+                new DescribedConfig.Entry(
+                    e.name(), hides ? null : e.value(), e.source(), hides, hides, ""))
             .toList(),
         config.error());
   }
@@ -526,11 +521,10 @@ class BalanceAccidentsTest {
     cluster.awaitLiveBrokers();
     new MoveThrottle(client(cluster)).setRate(MoveThrottle.NONE);
     for (TopicPartition partition : moving) {
-      Await.eventually(
-          () ->
-              assertEquals(
-                  Set.of(2, 3, spare.id),
-                  Set.copyOf(cluster.placements().get(partition.partition()).isr())));
+      Await.eventually(() ->
+          assertEquals(
+              Set.of(2, 3, spare.id),
+              Set.copyOf(cluster.placements().get(partition.partition()).isr())));
     }
 
     cluster.run("drain 2 --cancel").expect(0, "goes on, because its new replica is in sync");
@@ -565,15 +559,13 @@ class BalanceAccidentsTest {
     ExecutorService thread = Executors.newSingleThreadExecutor();
     closer.<AutoCloseable>add(thread::shutdownNow);
     Future<?> run =
-        thread.submit(
-            () -> {
-              cluster.site.log.capture("balancer");
-              balancer.check(client, self);
-              return balancer;
-            });
-    Await.eventually(
-        () ->
-            assertFalse(cluster.site.log.linesWith("is more than 45% full partition=").isEmpty()));
+        thread.submit(() -> {
+          cluster.site.log.capture("balancer");
+          balancer.check(client, self);
+          return balancer;
+        });
+    Await.eventually(() ->
+        assertFalse(cluster.site.log.linesWith("is more than 45% full partition=").isEmpty()));
     String rate = spare.id + " follower.replication.throttled.rate=1024";
     Await.eventually(() -> assertTrue(cluster.leftovers().contains(rate)));
 
@@ -582,11 +574,10 @@ class BalanceAccidentsTest {
       new ConfigAdmin(client)
           .alterBroker(broker.id, Map.of(MoveThrottle.RATE_KEYS.get(broker == spare ? 1 : 0), ""));
     }
-    Await.eventually(
-        () -> {
-          assertTrue(cluster.leftovers().contains(rate));
-          assertFalse(cluster.moving().isEmpty());
-        });
+    Await.eventually(() -> {
+      assertTrue(cluster.leftovers().contains(rate));
+      assertFalse(cluster.moving().isEmpty());
+    });
 
     run.cancel(true);
     thread.shutdown();
@@ -613,23 +604,19 @@ class BalanceAccidentsTest {
           AdminError error = AdminError.of(ErrorCode.POLICY_VIOLATION.code(), null);
           if (request instanceof ElectLeaders.Request election) {
             requireNonNull(election.topicPartitions())
-                .forEach(
-                    topic ->
-                        topic
-                            .partitions()
-                            .forEach(i -> errors.put(new PartitionId(topic.topic(), i), error)));
+                .forEach(topic ->
+                    topic
+                        .partitions()
+                        .forEach(i -> errors.put(new PartitionId(topic.topic(), i), error)));
           } else if (request instanceof AlterPartitionReassignments.Request change) {
             change
                 .topics()
-                .forEach(
-                    topic ->
-                        topic
-                            .partitions()
-                            .forEach(
-                                each ->
-                                    errors.put(
-                                        new PartitionId(topic.name(), each.partitionIndex()),
-                                        error)));
+                .forEach(topic ->
+                    topic
+                        .partitions()
+                        .forEach(each ->
+                            errors.put(
+                                new PartitionId(topic.name(), each.partitionIndex()), error)));
           }
           return PartitionCalls.reassignments(1_000)
               .map(any -> new AdminResult<>(errors, AdminError.NONE));
@@ -711,13 +698,12 @@ class BalanceAccidentsTest {
           if (listed.isDone()) {
             expectFailure(finished, "has cancelled");
           }
-          return call.map(
-              result -> {
-                if (call.api() == ApiKey.LIST_PARTITION_REASSIGNMENTS) {
-                  listed.complete(null);
-                }
-                return result;
-              });
+          return call.map(result -> {
+            if (call.api() == ApiKey.LIST_PARTITION_REASSIGNMENTS) {
+              listed.complete(null);
+            }
+            return result;
+          });
         };
     RunCanceller.cancel(client(cluster, slow), notice -> {});
 
@@ -738,11 +724,10 @@ class BalanceAccidentsTest {
         client(
             cluster,
             (broker, call) ->
-                call.map(
-                    result ->
-                        result instanceof DescribedConfig
-                            ? frozen.updateAndGet(first -> first == null ? result : first)
-                            : result));
+                call.map(result ->
+                    result instanceof DescribedConfig
+                        ? frozen.updateAndGet(first -> first == null ? result : first)
+                        : result));
     BalancePlan later = plan(client, BalanceGoal.REBALANCE);
     expectFailure(
         cluster.threads.submit(() -> new BalanceRun(outdated, later, 1024, 1, notice -> {})),
@@ -824,10 +809,8 @@ class BalanceAccidentsTest {
         spare.id,
         "follower.replication.throttled.rate",
         "99000000");
-    Await.eventually(
-        () ->
-            assertEquals(
-                1, log.linesWith("balancing of broker " + spare.id + " is complete").size()));
+    Await.eventually(() ->
+        assertEquals(1, log.linesWith("balancing of broker " + spare.id + " is complete").size()));
     cluster.expectEven();
     assertEquals(
         cluster.replicasOn(spare) - 1,

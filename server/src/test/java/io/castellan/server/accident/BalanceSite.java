@@ -69,15 +69,14 @@ final class BalanceSite implements AutoCloseable {
       PrintStream out = new PrintStream(output, true, UTF_8);
       site.log.step(line);
       exitCode =
-          threads.submit(
-              () -> {
-                try {
-                  return CommandTree.run(words, Terminal.of(out, out), Map.of());
-                } finally {
-                  site.log.step(line + "\n" + this);
-                  ended.countDown();
-                }
-              });
+          threads.submit(() -> {
+            try {
+              return CommandTree.run(words, Terminal.of(out, out), Map.of());
+            } finally {
+              site.log.step(line + "\n" + this);
+              ended.countDown();
+            }
+          });
     }
 
     Command awaitOutput(String text) throws Exception {
@@ -130,11 +129,9 @@ final class BalanceSite implements AutoCloseable {
     for (Volume volume : site.volumes()) {
       Files.createDirectories(volume.path());
     }
-    closer.<AutoCloseable>add(
-        () ->
-            site.log.save(
-                Path.of(
-                    "target", "accidents", root.getFileName() + (kraft ? "-kraft" : "") + ".log")));
+    closer.<AutoCloseable>add(() ->
+        site.log.save(
+            Path.of("target", "accidents", root.getFileName() + (kraft ? "-kraft" : "") + ".log")));
     closer.add(TrialLog.install());
     closer.add(site.network);
     site.machines.forEach(machine -> closer.<AutoCloseable>add(machine::kill));
@@ -235,16 +232,15 @@ final class BalanceSite implements AutoCloseable {
 
   /** Expects that each running broker's disk use is within 10% of the mean. */
   void expectEven() throws Exception {
-    Await.eventually(
-        () -> {
-          LongSummaryStatistics used = new LongSummaryStatistics();
-          for (Machine broker : brokers.stream().filter(Machine::isRunning).toList()) {
-            used.accept(logs(broker).values().stream().mapToLong(size -> size).sum());
-          }
-          assertTrue(
-              used.getMin() >= 0.9 * used.getAverage() && used.getMax() <= 1.1 * used.getAverage(),
-              used.toString());
-        });
+    Await.eventually(() -> {
+      LongSummaryStatistics used = new LongSummaryStatistics();
+      for (Machine broker : brokers.stream().filter(Machine::isRunning).toList()) {
+        used.accept(logs(broker).values().stream().mapToLong(size -> size).sum());
+      }
+      assertTrue(
+          used.getMin() >= 0.9 * used.getAverage() && used.getMax() <= 1.1 * used.getAverage(),
+          used.toString());
+    });
   }
 
   /** Returns the throttles and the state of runs, each as its resource's name, key and value. */
@@ -256,43 +252,36 @@ final class BalanceSite implements AutoCloseable {
                 new ConfigResource(ConfigResource.Type.BROKER, "")));
     brokers.stream()
         .filter(Machine::isRunning)
-        .forEach(
-            broker ->
-                resources.add(new ConfigResource(ConfigResource.Type.BROKER, "" + broker.id)));
+        .forEach(broker ->
+            resources.add(new ConfigResource(ConfigResource.Type.BROKER, "" + broker.id)));
     Set<String> found = new TreeSet<>();
     admin
         .describeConfigs(resources)
         .all()
         .get()
-        .forEach(
-            (resource, config) ->
-                config.entries().stream()
-                    .filter(
-                        entry ->
-                            !entry.isDefault()
-                                && entry
-                                    .name()
-                                    .matches(
-                                        ".*(throttled|dirs\\.io|castellan\\.balance\\.(?!v1\\.drained)|castellan_).*"))
-                    .forEach(
-                        entry ->
-                            found.add(resource.name() + " " + entry.name() + "=" + entry.value())));
+        .forEach((resource, config) ->
+            config.entries().stream()
+                .filter(entry ->
+                    !entry.isDefault()
+                        && entry
+                            .name()
+                            .matches(
+                                ".*(throttled|dirs\\.io|castellan\\.balance\\.(?!v1\\.drained)|castellan_).*"))
+                .forEach(entry ->
+                    found.add(resource.name() + " " + entry.name() + "=" + entry.value())));
     return found;
   }
 
   /** Expects no move, no throttle but these, full ISRs, and every record. */
   void expectAtRest(String... throttles) throws Exception {
-    Await.eventually(
-        () -> {
-          assertEquals(Set.of(), moving());
-          assertEquals(Set.of(throttles), leftovers());
-          placements()
-              .forEach(
-                  partition ->
-                      assertEquals(
-                          List.of(3, 3),
-                          List.of(partition.replicas().size(), partition.isr().size())));
-        });
+    Await.eventually(() -> {
+      assertEquals(Set.of(), moving());
+      assertEquals(Set.of(throttles), leftovers());
+      placements()
+          .forEach(partition ->
+              assertEquals(
+                  List.of(3, 3), List.of(partition.replicas().size(), partition.isr().size())));
+    });
     assertEquals(List.copyOf(written), keys(TOPIC));
   }
 
@@ -315,12 +304,11 @@ final class BalanceSite implements AutoCloseable {
               .map(info -> new TopicPartition(topic, info.partition()))
               .toList());
       Map<TopicPartition, Long> ends = consumer.endOffsets(consumer.assignment());
-      Await.strictly(
-          () -> {
-            consumer.poll(Duration.ofMillis(50)).forEach(record -> keys.add(record.key()));
-            return ends.entrySet().stream()
-                .allMatch(end -> consumer.position(end.getKey()) >= end.getValue());
-          });
+      Await.strictly(() -> {
+        consumer.poll(Duration.ofMillis(50)).forEach(record -> keys.add(record.key()));
+        return ends.entrySet().stream()
+            .allMatch(end -> consumer.position(end.getKey()) >= end.getValue());
+      });
     }
     return keys.stream().sorted().toList();
   }

@@ -87,12 +87,11 @@ class ClusterGrowthTest {
       cluster.expectAtRest();
       Await.eventually(
           () -> assertEquals(committed.stream().sorted().toList(), cluster.keys(PAYMENTS)));
-      Await.eventually(
-          () -> {
-            Map<String, String> missing = confirmed.acknowledged();
-            missing.entrySet().removeAll(queues.read().entrySet());
-            assertEquals(Map.of(), missing);
-          });
+      Await.eventually(() -> {
+        Map<String, String> missing = confirmed.acknowledged();
+        missing.entrySet().removeAll(queues.read().entrySet());
+        assertEquals(Map.of(), missing);
+      });
     } finally {
       loaded = false;
     }

@@ -103,14 +103,13 @@ class CompleteCopyTest {
     CopySite site = clusters.add(new CopySite(root.resolve(name), kraft, 1));
     Machine broker = Layouts.withAmqp(site.brokers).get(0);
     Stream.concat(site.site.withRole("controller").stream(), Stream.of(broker))
-        .forEach(
-            node ->
-                node.config.putAll(
-                    Map.of(
-                        "authorizer.class.name",
-                        authorizer,
-                        "super.users",
-                        "User:ANONYMOUS;User:chief")));
+        .forEach(node ->
+            node.config.putAll(
+                Map.of(
+                    "authorizer.class.name",
+                    authorizer,
+                    "super.users",
+                    "User:ANONYMOUS;User:chief")));
     for (String key : List.of("listeners", "advertised.listeners")) {
       broker.config.computeIfPresent(
           key, (any, list) -> list + ",SASL_PLAINTEXT://" + Layouts.HOST + broker.port("sasl"));
@@ -205,11 +204,9 @@ class CompleteCopyTest {
         .all()
         .get();
     var quotas = Map.of(entity, Map.of("producer_byte_rate", 1e7));
-    Await.eventually(
-        () ->
-            assertEquals(
-                quotas,
-                source.admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get()));
+    Await.eventually(() ->
+        assertEquals(
+            quotas, source.admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get()));
     backup("--topic state" + asChief).expect(0);
     restore("").expect(0);
     expectShare("state", 1);
@@ -266,14 +263,16 @@ class CompleteCopyTest {
     String denial =
         """
         {"resourceType":2,"resourceName":"legacy","resourcePatternType":3,"principal":"User:intern",
-         "host":"*","operation":2,"permissionType":2}""";
+         "host":"*","operation":2,"permissionType":2}\
+        """;
     Path manifests = Files.createDirectory(store.resolve("manifests"));
     for (int number = 1; number <= 2; number++) {
       byte[] json =
           """
           {"format":1,"number":%d,"timeMs":1,"finished":true,"clusterId":"c","extents":[],"problems":[],
            "topics":{"legacy":{"spec":{"origin":"c/legacy","partitions":1,"replicas":1,"config":{}},"since":1,"logs":{}}},
-           "extras":{"groups":{},"acls":[%s],"znodes":[]}}"""
+           "extras":{"groups":{},"acls":[%s],"znodes":[]}}\
+          """
               .formatted(number, number == 1 ? denial : "")
               .getBytes(UTF_8);
       CRC32C crc = new CRC32C();
@@ -435,11 +434,10 @@ class CompleteCopyTest {
         }
       }
       // A feed saves its offsets twice a second.
-      Await.eventually(
-          () -> {
-            backup("--topic jobs" + management(source)).expect(0);
-            restore("--dry-run" + management(target)).expect(0, "jobs at [1, 2]");
-          });
+      Await.eventually(() -> {
+        backup("--topic jobs" + management(source)).expect(0);
+        restore("--dry-run" + management(target)).expect(0, "jobs at [1, 2]");
+      });
       restore(management(target)).expect(0);
       Channel restored = fresh.createChannel();
       Set<String> jobs = new HashSet<>();
@@ -522,11 +520,10 @@ class CompleteCopyTest {
     login.setUserName(user);
     login.setPassword("guest".getBytes(UTF_8));
     Await.eventually(() -> client.connect(login));
-    clusters.<AutoCloseable>add(
-        () -> {
-          client.disconnect();
-          client.close();
-        });
+    clusters.<AutoCloseable>add(() -> {
+      client.disconnect();
+      client.close();
+    });
     return client;
   }
 

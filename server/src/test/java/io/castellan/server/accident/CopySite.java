@@ -190,13 +190,12 @@ final class CopySite implements AutoCloseable {
         new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
       consumer.assign(List.of(first));
       long end = requireNonNull(consumer.endOffsets(List.of(first)).get(first));
-      Await.strictly(
-          () -> {
-            consumer
-                .poll(Duration.ofMillis(50))
-                .forEach(record -> records.add(record.offset() + record.value()));
-            return consumer.position(first) >= end;
-          });
+      Await.strictly(() -> {
+        consumer
+            .poll(Duration.ofMillis(50))
+            .forEach(record -> records.add(record.offset() + record.value()));
+        return consumer.position(first) >= end;
+      });
     }
     return records.toString();
   }
@@ -227,24 +226,22 @@ final class CopySite implements AutoCloseable {
     config.putAll(Map.of("group.id", topic, "enable.auto.commit", false, "fetch.max.wait.ms", 20));
     var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     consumer.subscribe(List.of(topic));
-    Await.strictly(
-        () -> {
-          consumer.poll(Duration.ofMillis(50));
-          return !consumer.assignment().isEmpty();
-        });
+    Await.strictly(() -> {
+      consumer.poll(Duration.ofMillis(50));
+      return !consumer.assignment().isEmpty();
+    });
     return consumer;
   }
 
   void expectCommitted(String topic, long offset) throws Exception {
-    Await.eventually(
-        () ->
-            assertEquals(
-                new OffsetAndMetadata(offset),
-                admin
-                    .listConsumerGroupOffsets(topic)
-                    .partitionsToOffsetAndMetadata()
-                    .get()
-                    .get(new TopicPartition(topic, 0))));
+    Await.eventually(() ->
+        assertEquals(
+            new OffsetAndMetadata(offset),
+            admin
+                .listConsumerGroupOffsets(topic)
+                .partitionsToOffsetAndMetadata()
+                .get()
+                .get(new TopicPartition(topic, 0))));
   }
 
   void set(String topic, String key, String value) throws Exception {

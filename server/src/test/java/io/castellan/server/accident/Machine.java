@@ -80,10 +80,9 @@ final class Machine {
     Machine twin = new Machine("twin", id, requireNonNull(home.getParent()), launcher, log);
     Volume.copy(home, twin.home);
     twin.config.putAll(replacing(home.toString(), twin.home.toString()));
-    ports.forEach(
-        (listener, port) ->
-            twin.config.replaceAll(
-                (key, value) -> value.replaceAll("\\b" + port + "\\b", "" + twin.port(listener))));
+    ports.forEach((listener, port) ->
+        twin.config.replaceAll(
+            (key, value) -> value.replaceAll("\\b" + port + "\\b", "" + twin.port(listener))));
     return twin;
   }
 

@@ -234,16 +234,15 @@ final class ManagedService implements AutoCloseable {
   private static Metadata.Response.Topic withoutReplicas(Metadata.Response.Topic topic) {
     var partitions =
         topic.partitions().stream()
-            .map(
-                each ->
-                    new Metadata.Response.Partition(
-                        OK,
-                        each.partitionIndex(),
-                        each.leaderId(),
-                        -1,
-                        List.of(),
-                        List.of(),
-                        List.of()))
+            .map(each ->
+                new Metadata.Response.Partition(
+                    OK,
+                    each.partitionIndex(),
+                    each.leaderId(),
+                    -1,
+                    List.of(),
+                    List.of(),
+                    List.of()))
             .toList();
     return new Metadata.Response.Topic(
         topic.errorCode(),

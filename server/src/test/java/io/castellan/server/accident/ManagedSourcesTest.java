@@ -146,7 +146,8 @@ class ManagedSourcesTest {
             """
             sasl.mechanism=AWS_MSK_IAM
             sasl.jaas.config=%1$sIAMLoginModule required;
-            sasl.client.callback.handler.class=%1$sIAMClientCallbackHandler"""
+            sasl.client.callback.handler.class=%1$sIAMClientCallbackHandler\
+            """
                 .formatted(AWS),
             "/eu-west-1/kafka-cluster/aws4_request"),
         Arguments.of(
@@ -156,7 +157,8 @@ class ManagedSourcesTest {
             sasl.mechanism=OAUTHBEARER
             sasl.jaas.config=%2$soauthbearer.OAuthBearerLoginModule required;
             sasl.login.callback.handler.class=%1$sIAMOAuthBearerLoginCallbackHandler
-            sasl.client.callback.handler.class=%1$sIAMOAuthBearerLoginCallbackHandler"""
+            sasl.client.callback.handler.class=%1$sIAMOAuthBearerLoginCallbackHandler\
+            """
                 .formatted(AWS, APACHE),
             "Bearer "
                 + Base64.getUrlEncoder()

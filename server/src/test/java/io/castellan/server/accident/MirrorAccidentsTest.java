@@ -291,16 +291,15 @@ class MirrorAccidentsTest {
         .await("overtaken-0 is stopped", "deleted offsets 3 to 4", "--skip-gaps");
     target.expect("expired", "2c");
     assertEquals("2c", target.read("overtaken"));
-    Await.eventually(
-        () -> {
-          try (var body = URI.create("http://" + metrics + "/metrics").toURL().openStream()) {
-            String text = new String(body.readAllBytes(), UTF_8);
-            assertTrue(
-                text.matches("(?s).*castellan_mirror_lag.topic=.overtaken\\S* 3.*")
-                    && text.matches("(?s).*castellan_mirror_partitions.state=.stopped\\S* 1.*"),
-                text);
-          }
-        });
+    Await.eventually(() -> {
+      try (var body = URI.create("http://" + metrics + "/metrics").toURL().openStream()) {
+        String text = new String(body.readAllBytes(), UTF_8);
+        assertTrue(
+            text.matches("(?s).*castellan_mirror_lag.topic=.overtaken\\S* 3.*")
+                && text.matches("(?s).*castellan_mirror_partitions.state=.stopped\\S* 1.*"),
+            text);
+      }
+    });
     killCommands();
     mirror("overtaken --skip-gaps");
     target.expect("overtaken", "2c 5f");

@@ -45,10 +45,8 @@ class PowerCutTest {
   static Stream<String> furtherCuts() {
     return Stream.concat(
         Stream.of("KAFKA_ZK_3", "KRAFT_3", "KRAFT_ISOLATED_3", "AMQP_3", "AMQP_KRAFT_3")
-            .flatMap(
-                cluster ->
-                    Stream.of(".FIRST_HAS_ALL", ".LAST_HAS_ALL", ".NONE_HAS_ALL")
-                        .map(cluster::concat)),
+            .flatMap(cluster ->
+                Stream.of(".FIRST_HAS_ALL", ".LAST_HAS_ALL", ".NONE_HAS_ALL").map(cluster::concat)),
         Stream.of(
             "ZOOKEEPER_3.NONE_HAS_ALL",
             "KAFKA_ZK_1.NONE_HAS_ALL",

@@ -62,11 +62,10 @@ final class PowerCuts {
   /** Takes a directory, and cells of the form {@code DEPLOYMENT.SCENARIO}. */
   public static void main(String[] args) throws Exception {
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              thread.getThreadGroup().uncaughtException(thread, failure);
-              Runtime.getRuntime().halt(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          thread.getThreadGroup().uncaughtException(thread, failure);
+          Runtime.getRuntime().halt(1);
+        });
     Closer unused = TrialLog.install();
     for (String cell : List.of(args).subList(1, args.length)) {
       String[] parts = cell.split("\\.", 2);
@@ -170,19 +169,17 @@ final class PowerCuts {
   /** The timestamps make every other pass start a segment. */
   private static void rewrite(TopicWorkload clients, int version, IntStream keys) {
     List<ProducerRecord<String, String>> records =
-        keys.mapToObj(
-                key ->
-                    new ProducerRecord<>(
-                        TABLE.topic(), 0, 300L * version + 1, "key" + key, "" + version))
+        keys.mapToObj(key ->
+                new ProducerRecord<>(
+                    TABLE.topic(), 0, 300L * version + 1, "key" + key, "" + version))
             .toList();
-    Await.eventually(
-        () -> {
-          try (KafkaProducer<String, String> producer = clients.producer()) {
-            for (Future<?> sent : records.stream().map(producer::send).toList()) {
-              sent.get();
-            }
-          }
-        });
+    Await.eventually(() -> {
+      try (KafkaProducer<String, String> producer = clients.producer()) {
+        for (Future<?> sent : records.stream().map(producer::send).toList()) {
+          sent.get();
+        }
+      }
+    });
   }
 
   private static Map<String, Integer> readTable(TopicWorkload clients) {

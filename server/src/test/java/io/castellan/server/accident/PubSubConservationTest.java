@@ -119,17 +119,14 @@ class PubSubConservationTest {
     for (PubSubLaw law : PubSubLaw.values()) {
       Random seeds = new Random(random.nextLong());
       histories.add(
-          threads.submit(
-              () -> {
-                for (int i = 0;
-                    target.faulty()
-                        ? faulty
-                        : i < Seeds.count(CompatibilityMatrix.isFull() ? 30 : 1);
-                    i++) {
-                  law.check(target, seeds.nextInt(Integer.MAX_VALUE));
-                  site.log.step(law + " has held");
-                }
-              }));
+          threads.submit(() -> {
+            for (int i = 0;
+                target.faulty() ? faulty : i < Seeds.count(CompatibilityMatrix.isFull() ? 30 : 1);
+                i++) {
+              law.check(target, seeds.nextInt(Integer.MAX_VALUE));
+              site.log.step(law + " has held");
+            }
+          }));
     }
     return histories;
   }
@@ -197,12 +194,11 @@ class PubSubConservationTest {
     site.network.release();
     victim.start(Map.of());
     Await.eventually(queues::checkInSync);
-    Await.eventually(
-        () -> {
-          try (BlockingMqtt probe = connect(victim, "device", "")) {
-            probe.disconnect();
-          }
-        });
+    Await.eventually(() -> {
+      try (BlockingMqtt probe = connect(victim, "device", "")) {
+        probe.disconnect();
+      }
+    });
   }
 
   private BlockingMqtt connect(Machine node, String clientId, String willTopic) throws IOException {

@@ -134,17 +134,16 @@ final class Switchboard implements AutoCloseable {
 
   private void spawn(Closeable socket, SocketTask task) {
     sockets.add(socket);
-    threads.execute(
-        () -> {
-          try (socket) {
-            task.run();
-          } catch (IOException | InterruptedException | RejectedExecutionException ended) {
-            // One end has closed the connection, or the trial is over.
-          } finally {
-            sockets.remove(socket);
-            endsBySocket.remove(socket);
-          }
-        });
+    threads.execute(() -> {
+      try (socket) {
+        task.run();
+      } catch (IOException | InterruptedException | RejectedExecutionException ended) {
+        // One end has closed the connection, or the trial is over.
+      } finally {
+        sockets.remove(socket);
+        endsBySocket.remove(socket);
+      }
+    });
   }
 
   @Override

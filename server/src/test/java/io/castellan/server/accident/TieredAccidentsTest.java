@@ -136,16 +136,15 @@ class TieredAccidentsTest {
               new InetSocketAddress(InetAddress.getLoopbackAddress(), tier.broker.port("kafka")))) {
         // CORRUPT_MESSAGE would stop the consumer.
         var fetch = SampleKafkaRequests.fetch("old", Uuid.ZERO, 0, 0, -1, -1, 0);
-        Await.strictly(
-            () ->
-                client
-                        .sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 12, fetch)
-                        .responses()
-                        .get(0)
-                        .partitions()
-                        .get(0)
-                        .errorCode()
-                    == ErrorCode.UNKNOWN_SERVER_ERROR.code());
+        Await.strictly(() ->
+            client
+                    .sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 12, fetch)
+                    .responses()
+                    .get(0)
+                    .partitions()
+                    .get(0)
+                    .errorCode()
+                == ErrorCode.UNKNOWN_SERVER_ERROR.code());
       }
       long records = metadataRecords(tier);
       tier.admin().deleteTopics(List.of("old")).all().get();
@@ -188,11 +187,9 @@ class TieredAccidentsTest {
           Map.of("remote.storage.enable", "true", "retention.ms", "-1", "local.retention.ms", "1")
               .entrySet()
               .stream()
-              .map(
-                  entry ->
-                      new AlterConfigOp(
-                          new ConfigEntry(entry.getKey(), entry.getValue()),
-                          AlterConfigOp.OpType.SET))
+              .map(entry ->
+                  new AlterConfigOp(
+                      new ConfigEntry(entry.getKey(), entry.getValue()), AlterConfigOp.OpType.SET))
               .toList();
       tier.admin()
           .incrementalAlterConfigs(
@@ -252,10 +249,8 @@ class TieredAccidentsTest {
           "{}");
       List<Path> before = tier.objects("");
       tier.start();
-      Await.strictly(
-          () ->
-              tier.problems().stream().filter(line -> line.contains("remote-orphans")).count()
-                  == 2);
+      Await.strictly(() ->
+          tier.problems().stream().filter(line -> line.contains("remote-orphans")).count() == 2);
 
       assertContains("2 removable, 1 kept", tier.orphans(SAME));
       assertContains("0 removed", tier.orphans(TYPO, "--execute"));

@@ -111,23 +111,18 @@ final class TieredSite implements AutoCloseable {
 
   void awaitOffset(String topic, OffsetSpec spec, long expected) throws Exception {
     TopicPartition partition = new TopicPartition(topic, 0);
-    Await.strictly(
-        () -> {
-          try {
-            return admin
-                    .listOffsets(Map.of(partition, spec))
-                    .partitionResult(partition)
-                    .get()
-                    .offset()
-                == expected;
-          } catch (ExecutionException e) {
-            // The client asks any broker for the leader, also one that has not heard of the topic.
-            if (e.getCause() instanceof UnknownTopicOrPartitionException) {
-              return false;
-            }
-            throw e;
-          }
-        });
+    Await.strictly(() -> {
+      try {
+        return admin.listOffsets(Map.of(partition, spec)).partitionResult(partition).get().offset()
+            == expected;
+      } catch (ExecutionException e) {
+        // The client asks any broker for the leader, also one that has not heard of the topic.
+        if (e.getCause() instanceof UnknownTopicOrPartitionException) {
+          return false;
+        }
+        throw e;
+      }
+    });
   }
 
   void deleteRecords(String topic, long before) throws Exception {
@@ -148,13 +143,12 @@ final class TieredSite implements AutoCloseable {
         new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
       consumer.assign(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).values().iterator().next();
-      Await.strictly(
-          () -> {
-            consumer
-                .poll(Duration.ofMillis(20))
-                .forEach(record -> records.add(record.offset() + record.value()));
-            return consumer.position(partition) >= end;
-          });
+      Await.strictly(() -> {
+        consumer
+            .poll(Duration.ofMillis(20))
+            .forEach(record -> records.add(record.offset() + record.value()));
+        return consumer.position(partition) >= end;
+      });
     }
     return String.join(" ", records);
   }
@@ -163,9 +157,8 @@ final class TieredSite implements AutoCloseable {
   List<Path> objects(String prefix) throws IOException {
     try (Stream<Path> files = Files.walk(store)) {
       return files
-          .filter(
-              file ->
-                  Files.isRegularFile(file) && store.relativize(file).toString().startsWith(prefix))
+          .filter(file ->
+              Files.isRegularFile(file) && store.relativize(file).toString().startsWith(prefix))
           .sorted()
           .toList();
     } catch (UncheckedIOException deletedMeanwhile) {

@@ -73,10 +73,9 @@ final class TieredWorkload implements Workload {
               .values()
               .stream()
               .filter(topic -> !topic.name().startsWith("_"))
-              .flatMap(
-                  topic ->
-                      topic.partitions().stream()
-                          .map(one -> new TopicPartition(topic.name(), one.partition())))
+              .flatMap(topic ->
+                  topic.partitions().stream()
+                      .map(one -> new TopicPartition(topic.name(), one.partition())))
               .toList();
       assertEquals(
           offsets(admin, partitions, OffsetSpec.latest()),

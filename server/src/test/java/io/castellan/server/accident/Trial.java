@@ -51,10 +51,8 @@ final class Trial {
       site.log.rabbitProblems().forEach(RabbitRemedies::checkWording);
       // Nothing knows the earlier ids once every volume has been wiped or replaced.
       if (site.volumes().stream()
-          .anyMatch(
-              volume ->
-                  !victim.volumes().contains(volume)
-                      && Files.notExists(volume.sibling("unmounted")))) {
+          .anyMatch(volume ->
+              !victim.volumes().contains(volume) && Files.notExists(volume.sibling("unmounted")))) {
         assertEquals(List.of(), ledger.reusedIds(), "Ids were given twice");
       }
     }

@@ -47,37 +47,34 @@ final class TrialLog {
         fault -> RABBIT.get() == null ? fault.template() : RabbitWording.template(fault));
     undo.<AutoCloseable>add(() -> Fault.useWording(Fault::template));
     Map.of("io.castellan", Level.INFO, "org.apache", Level.OFF, "com.rabbitmq", Level.OFF)
-        .forEach(
-            (name, level) -> {
-              Logger logger = (Logger) LoggerFactory.getLogger(name);
-              Level before = logger.getLevel();
-              logger.setLevel(level);
-              logger.setAdditive(false);
-              logger.addAppender(appender);
-              undo.<AutoCloseable>add(
-                  () -> {
-                    logger.detachAppender(appender);
-                    logger.setAdditive(true);
-                    logger.setLevel(before);
-                  });
-            });
+        .forEach((name, level) -> {
+          Logger logger = (Logger) LoggerFactory.getLogger(name);
+          Level before = logger.getLevel();
+          logger.setLevel(level);
+          logger.setAdditive(false);
+          logger.addAppender(appender);
+          undo.<AutoCloseable>add(() -> {
+            logger.detachAppender(appender);
+            logger.setAdditive(true);
+            logger.setLevel(before);
+          });
+        });
     return undo;
   }
 
   /** Collects what the current thread and its descendants log. */
   void capture(String source) {
-    SINK.set(
-        event -> {
-          String line = source + " " + event.getLevel() + " " + event.getFormattedMessage();
-          if (event.getThrowableProxy() != null) {
-            line += " " + ThrowableProxyUtil.asString(event.getThrowableProxy());
-          }
-          if (event.getLevel().isGreaterOrEqual(Level.WARN)) {
-            problem(line);
-          } else {
-            add(line);
-          }
-        });
+    SINK.set(event -> {
+      String line = source + " " + event.getLevel() + " " + event.getFormattedMessage();
+      if (event.getThrowableProxy() != null) {
+        line += " " + ThrowableProxyUtil.asString(event.getThrowableProxy());
+      }
+      if (event.getLevel().isGreaterOrEqual(Level.WARN)) {
+        problem(line);
+      } else {
+        add(line);
+      }
+    });
   }
 
   /** Makes the current thread and its descendants log as {@code rabbitmq-server} does. */

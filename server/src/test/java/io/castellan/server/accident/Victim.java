@@ -56,29 +56,23 @@ record Victim(List<Machine> machines, String detail, List<Volume> volumes) {
 
   static Stream<Victim> eachMistake(Site site) {
     return site.victims().stream()
-        .flatMap(
-            one ->
-                one.mistakes.keySet().stream()
-                    .map(name -> new Victim(List.of(one), name, List.of())));
+        .flatMap(one ->
+            one.mistakes.keySet().stream().map(name -> new Victim(List.of(one), name, List.of())));
   }
 
   static Stream<Victim> eachPart(Site site) {
     return site.victims().stream()
-        .flatMap(
-            one ->
-                one.parts.stream()
-                    .map(
-                        part ->
-                            new Victim(List.of(one), part.getFileName().toString(), one.volumes)));
+        .flatMap(one ->
+            one.parts.stream()
+                .map(part -> new Victim(List.of(one), part.getFileName().toString(), one.volumes)));
   }
 
   static Stream<Victim> eachLink(Site site) {
     return site.victims().stream()
-        .flatMap(
-            one ->
-                site.machines.stream()
-                    .filter(other -> other.id < one.id)
-                    .map(other -> new Victim(List.of(one, other), other.toString(), List.of())));
+        .flatMap(one ->
+            site.machines.stream()
+                .filter(other -> other.id < one.id)
+                .map(other -> new Victim(List.of(one, other), other.toString(), List.of())));
   }
 
   private static Stream<Victim> volumesOf(Site site, int count) {

@@ -28,32 +28,30 @@ final class ZnodeWorkload implements Workload {
 
   @Override
   public void write(Ledger ledger, int round) throws Exception {
-    onEachServer(
-        client -> {
-          String value = ledger.next();
-          ledger.acknowledge(
-              value,
-              client.create(
-                  "/n",
-                  value.getBytes(UTF_8),
-                  ZooDefs.Ids.OPEN_ACL_UNSAFE,
-                  CreateMode.PERSISTENT_SEQUENTIAL));
-        });
+    onEachServer(client -> {
+      String value = ledger.next();
+      ledger.acknowledge(
+          value,
+          client.create(
+              "/n",
+              value.getBytes(UTF_8),
+              ZooDefs.Ids.OPEN_ACL_UNSAFE,
+              CreateMode.PERSISTENT_SEQUENTIAL));
+    });
   }
 
   @Override
   public Map<String, String> read() throws Exception {
     Set<Map<String, String>> trees = new HashSet<>();
-    onEachServer(
-        client -> {
-          Map<String, String> tree = new TreeMap<>();
-          for (String name : client.getChildren("/", false)) {
-            if (name.startsWith("n")) {
-              tree.put(new String(client.getData("/" + name, false, null), UTF_8), "/" + name);
-            }
-          }
-          trees.add(tree);
-        });
+    onEachServer(client -> {
+      Map<String, String> tree = new TreeMap<>();
+      for (String name : client.getChildren("/", false)) {
+        if (name.startsWith("n")) {
+          tree.put(new String(client.getData("/" + name, false, null), UTF_8), "/" + name);
+        }
+      }
+      trees.add(tree);
+    });
     assertEquals(1, trees.size(), () -> "The servers differ: " + trees);
     return trees.iterator().next();
   }

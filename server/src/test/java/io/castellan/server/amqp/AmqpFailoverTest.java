@@ -135,9 +135,8 @@ class AmqpFailoverTest {
           () -> {
             List<LogCluster.Placement> partitions = logs.partitions(topic.topic());
             return IntStream.range(0, partitions.size())
-                .allMatch(
-                    i ->
-                        partitions.get(i).isr().size() == 3 && partitions.get(i).leader() == i % 3);
+                .allMatch(i ->
+                    partitions.get(i).isr().size() == 3 && partitions.get(i).leader() == i % 3);
           });
     }
   }

@@ -70,11 +70,10 @@ class AmqpMajorityTest {
 
   private static Future<?> launch(AutoCloseable start) {
     FutureTask<Boolean> task =
-        new FutureTask<>(
-            () -> {
-              start.close();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          start.close();
+          return true;
+        });
     new Thread(task).start();
     return task;
   }

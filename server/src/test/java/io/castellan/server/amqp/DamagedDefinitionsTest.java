@@ -137,11 +137,10 @@ class DamagedDefinitionsTest {
     for (int node : nodes) {
       deleteSegmentOf(exchange, cluster.logDir(node).resolve(TOPIC + "-0"));
       starts.add(
-          new FutureTask<>(
-              () -> {
-                cluster.start(node);
-                return node;
-              }));
+          new FutureTask<>(() -> {
+            cluster.start(node);
+            return node;
+          }));
     }
     starts.forEach(start -> new Thread(start).start());
     for (FutureTask<Integer> start : starts) {

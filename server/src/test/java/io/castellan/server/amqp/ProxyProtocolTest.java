@@ -143,15 +143,14 @@ class ProxyProtocolTest {
   /** Returns a factory for one connection, through a proxy that sends this header. */
   private ConnectionFactory behindProxy(int listener, byte[] header) throws IOException {
     ServerSocket proxy = new ServerSocket(0, 1, cluster.server(0).addresses().get(0).getAddress());
-    threads.submit(
-        () -> {
-          try (proxy;
-              Socket client = proxy.accept();
-              Socket server = connect(listener, header)) {
-            threads.submit(() -> client.getInputStream().transferTo(server.getOutputStream()));
-            return server.getInputStream().transferTo(client.getOutputStream());
-          }
-        });
+    threads.submit(() -> {
+      try (proxy;
+          Socket client = proxy.accept();
+          Socket server = connect(listener, header)) {
+        threads.submit(() -> client.getInputStream().transferTo(server.getOutputStream()));
+        return server.getInputStream().transferTo(client.getOutputStream());
+      }
+    });
     ConnectionFactory factory = cluster.factory(0);
     factory.setPort(proxy.getLocalPort());
     factory.setUsername(USER);

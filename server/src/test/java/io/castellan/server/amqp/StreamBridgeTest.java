@@ -475,11 +475,10 @@ class StreamBridgeTest {
     allowOnly("acl.none", AclOperation.DESCRIBE);
     assertEquals(
         "ACCESS_REFUSED - write access to topic 'acl.read' refused for user 'guest'",
-        refusal(
-            () -> {
-              publish(channel, "acl.read", List.of("x"));
-              channel.basicQos(1);
-            }));
+        refusal(() -> {
+          publish(channel, "acl.read", List.of("x"));
+          channel.basicQos(1);
+        }));
     assertEquals(
         "ACCESS_REFUSED - delete access to topic 'acl.read' refused for user 'guest'",
         refusal(() -> channel.queueDelete("acl.read")));

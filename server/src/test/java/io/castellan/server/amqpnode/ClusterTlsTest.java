@@ -75,12 +75,12 @@ class ClusterTlsTest {
     try (TestNode a = new TestNode(root, "a")) {
       String text =
           """
-      SERVER_ADDITIONAL_ERL_ARGS="-pa $ERL_SSL_PATH \\
-        -proto_dist inet_tls
-        -ssl_dist_opt server_certfile %s \\
-        -ssl_dist_opt server_secure_renegotiate true client_secure_renegotiate true"
-      RABBITMQ_CTL_ERL_ARGS="$SERVER_ADDITIONAL_ERL_ARGS"
-      """
+          SERVER_ADDITIONAL_ERL_ARGS="-pa $ERL_SSL_PATH \\
+            -proto_dist inet_tls
+            -ssl_dist_opt server_certfile %s \\
+            -ssl_dist_opt server_secure_renegotiate true client_secure_renegotiate true"
+          RABBITMQ_CTL_ERL_ARGS="$SERVER_ADDITIONAL_ERL_ARGS"
+          """
               .formatted(keys.resolve("stranger"));
       a.variables.put("RABBITMQ_CONF_ENV_FILE", "" + Files.writeString(root.resolve("env"), text));
       assertTrue(a.config().warnings().toString().contains("does not verify"));
@@ -114,11 +114,10 @@ class ClusterTlsTest {
             "needs client.cacertfile",
             served + " server_verify verify_peer server_cacertfile " + keys.resolve("node.ca"),
             "needs client.certfile")
-        .forEach(
-            (options, error) -> {
-              a.variables.put(SERVER, "-proto_dist inet_tls " + options);
-              assertFails(ConfigException.class, error, a::config);
-            });
+        .forEach((options, error) -> {
+          a.variables.put(SERVER, "-proto_dist inet_tls " + options);
+          assertFails(ConfigException.class, error, a::config);
+        });
   }
 
   private void restart(TestNode node, String step) throws Exception {
@@ -136,12 +135,12 @@ class ClusterTlsTest {
   private String flags(String own, String trusted) throws IOException {
     String text =
         """
-     [{server, [{certfile, "%1$s"}, {cacertfile, "%2$s"}, {verify, verify_peer},
-                {fail_if_no_peer_cert, true}, {versions, ['tlsv1.3', 'tlsv1.2']}]},
-      {client, [{certfile, "%1$s"}, {cacertfile, "%2$s"}, {verify, verify_peer},
-                {customize_hostname_check,
-                 [{match_fun, public_key:pkix_verify_hostname_match_fun(https)}]}]}].
-     """
+        [{server, [{certfile, "%1$s"}, {cacertfile, "%2$s"}, {verify, verify_peer},
+                   {fail_if_no_peer_cert, true}, {versions, ['tlsv1.3', 'tlsv1.2']}]},
+         {client, [{certfile, "%1$s"}, {cacertfile, "%2$s"}, {verify, verify_peer},
+                   {customize_hostname_check,
+                    [{match_fun, public_key:pkix_verify_hostname_match_fun(https)}]}]}].
+        """
             .formatted(keys.resolve(own), keys.resolve(trusted + ".ca"));
     return "-proto_dist inet_tls -ssl_dist_optfile "
         + Files.writeString(root.resolve(own + trusted), text);

@@ -107,11 +107,10 @@ final class TestNode implements AutoCloseable {
             () -> {});
     node = launched;
     starting =
-        new FutureTask<>(
-            () -> {
-              launched.start();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          launched.start();
+          return true;
+        });
     new Thread(starting, "start-" + name).start();
     return this;
   }

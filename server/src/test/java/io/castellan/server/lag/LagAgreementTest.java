@@ -136,11 +136,10 @@ class LagAgreementTest {
     String table = bytes.toString(StandardCharsets.UTF_8).strip();
     assertTrue(table.endsWith(" " + expected), table);
     Await.strictly(() -> metric("kafka_consumergroup_lag", group) == expected);
-    Await.strictly(
-        () -> {
-          JsonNode values = console.api("/history/lag?group=" + group).at("/series/0/values");
-          return values.path(values.size() - 1).asLong(-1) == expected;
-        });
+    Await.strictly(() -> {
+      JsonNode values = console.api("/history/lag?group=" + group).at("/series/0/values");
+      return values.path(values.size() - 1).asLong(-1) == expected;
+    });
   }
 
   /** Returns the sum of a group's series, or -1 if it has none. */

@@ -31,10 +31,9 @@ record ShellScriptRunner(Path bin, Path scratch) {
     builder
         .environment()
         .keySet()
-        .removeIf(
-            name ->
-                name.matches("ZOO.*|ZK_.*|KAFKA.*|JMX.*|CASTELLAN_.*|J.*_OPTIONS|.*JVMFLAGS")
-                    || name.matches("LOG_DIR|EXTRA_ARGS"));
+        .removeIf(name ->
+            name.matches("ZOO.*|ZK_.*|KAFKA.*|JMX.*|CASTELLAN_.*|J.*_OPTIONS|.*JVMFLAGS")
+                || name.matches("LOG_DIR|EXTRA_ARGS"));
     // Hide this machine's cores and memory, so that the scripts size the JVM the same everywhere.
     builder.environment().put("CASTELLAN_PROC_ROOT", scratch.resolve("no-proc").toString());
     builder.environment().putAll(environment);

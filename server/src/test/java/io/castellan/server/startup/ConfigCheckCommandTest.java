@@ -99,7 +99,8 @@ class ConfigCheckCommandTest {
         listeners=SASL_PLAINTEXT://:1 security.inter.broker.protocol=SASL_PLAINTEXT \
         sasl.enabled.mechanisms=OAUTHBEARER sasl.mechanism.inter.broker.protocol=OAUTHBEARER %3$s \
         %1$sserver.callback.handler.class=io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler \
-        %1$sjaas.config=M\trequired\toauth.check.issuer=false\t%2$s\toauth.jwks.endpoint.uri="http://127.0.0.1:1";"""
+        %1$sjaas.config=M\trequired\toauth.check.issuer=false\t%2$s\toauth.jwks.endpoint.uri="http://127.0.0.1:1";\
+        """
             .formatted(
                 "listener.name.sasl_plaintext.oauthbearer.sasl.",
                 Objects.toString(option, ""),

@@ -93,27 +93,27 @@ class RegistryConfigTest {
       delimiter = '|',
       textBlock =
           """
-      debug=true schema.compatibility.level=sideways | | line 2: schema.compatibility.level: Invalid value
-      mode.mutability=maybe                 | | line 1: mode.mutability: Invalid value
-      listeners=0.0.0.0:8081                | | line 1: listeners: 0.0.0.0:8081 is not a listener
-      listeners=http://h:99999              | | line 1: listeners: :99999 is not a valid address
-      host.name=\\u12                       | | line 1
-      authentication.method=BASIC           | | line 1: authentication.method: this access control
-      resource.extension.class=a.RuleSetResourceExtension,a.SchemaRegistrySecurityResourceExtension | | line 1: resource.extension.class: this access control
-      rest.servlet.initializor.classes=a.B  | | line 1: rest.servlet.initializor.classes: this access control
-      oauthbearer.jwks.endpoint.url=file:/k | | line 1: oauthbearer.jwks.endpoint.url: this access control
-      auth.ssl.principal.mapping.rules=RULE:^CN=(a)$/$1/ | | line 1: auth.ssl.principal.mapping.rules: this access control
-      confluent.schema.registry.auth.mechanism=JETTY_AUTH | | line 1: confluent.schema.registry.auth.mechanism: this access control
-      confluent.metadata.bootstrap.server.urls=http://m:1 | | line 1: confluent.metadata.bootstrap.server.urls: this access control
-      ssl.spire.enabled=true                | | line 1: ssl.spire.enabled: this access control
-      metadata.encoder.secret=hunter2       | | line 1: metadata.encoder.secret: the registry cannot encrypt
-      leader.eligibility=false              | | line 1: leader.eligibility: every node
-      ssl.client.auth=true                  | | line 1: ssl.client.auth: client certificates need an https
-      listeners=https://h:1 ssl.client.authentication=YES | | line 2: ssl.client.authentication: Invalid value
-      listeners=https://h:1 | castellan.schema.registry.listener=:1 | line 1: listeners: castellan.schema.registry.listener=:1 would turn
-      listeners=https://h:1 ssl.client.auth=true | listener.name.registry.ssl.client.auth=none | line 2: ssl.client.auth: listener.name
-      listeners=a://h:1,b://h:2 listener.protocol.map=a:https,b:https listener.name.b.ssl.client.auth=true | | line 3: listener.name.b.ssl.client.auth: the registry's HTTPS
-      """)
+          debug=true schema.compatibility.level=sideways | | line 2: schema.compatibility.level: Invalid value
+          mode.mutability=maybe                 | | line 1: mode.mutability: Invalid value
+          listeners=0.0.0.0:8081                | | line 1: listeners: 0.0.0.0:8081 is not a listener
+          listeners=http://h:99999              | | line 1: listeners: :99999 is not a valid address
+          host.name=\\u12                       | | line 1
+          authentication.method=BASIC           | | line 1: authentication.method: this access control
+          resource.extension.class=a.RuleSetResourceExtension,a.SchemaRegistrySecurityResourceExtension | | line 1: resource.extension.class: this access control
+          rest.servlet.initializor.classes=a.B  | | line 1: rest.servlet.initializor.classes: this access control
+          oauthbearer.jwks.endpoint.url=file:/k | | line 1: oauthbearer.jwks.endpoint.url: this access control
+          auth.ssl.principal.mapping.rules=RULE:^CN=(a)$/$1/ | | line 1: auth.ssl.principal.mapping.rules: this access control
+          confluent.schema.registry.auth.mechanism=JETTY_AUTH | | line 1: confluent.schema.registry.auth.mechanism: this access control
+          confluent.metadata.bootstrap.server.urls=http://m:1 | | line 1: confluent.metadata.bootstrap.server.urls: this access control
+          ssl.spire.enabled=true                | | line 1: ssl.spire.enabled: this access control
+          metadata.encoder.secret=hunter2       | | line 1: metadata.encoder.secret: the registry cannot encrypt
+          leader.eligibility=false              | | line 1: leader.eligibility: every node
+          ssl.client.auth=true                  | | line 1: ssl.client.auth: client certificates need an https
+          listeners=https://h:1 ssl.client.authentication=YES | | line 2: ssl.client.authentication: Invalid value
+          listeners=https://h:1 | castellan.schema.registry.listener=:1 | line 1: listeners: castellan.schema.registry.listener=:1 would turn
+          listeners=https://h:1 ssl.client.auth=true | listener.name.registry.ssl.client.auth=none | line 2: ssl.client.auth: listener.name
+          listeners=a://h:1,b://h:2 listener.protocol.map=a:https,b:https listener.name.b.ssl.client.auth=true | | line 3: listener.name.b.ssl.client.auth: the registry's HTTPS
+          """)
   void checkNamesTheLineThatStopsTheStart(String registry, String broker, String expected)
       throws IOException {
     ServerCommandLineOptions options = files(registry, Objects.requireNonNullElse(broker, ""));
@@ -181,12 +181,12 @@ class RegistryConfigTest {
       delimiter = '|',
       textBlock =
           """
-      KAFKASTORE_BOOTSTRAP_SERVERS="a:1,b:2," | a:1,b:2 (PLAINTEXT)
-      KAFKASTORE_BOOTSTRAP_SERVERS=PLAINTEXT://a:1,PLAINTEXT_HOST://localhost:2,SSL://a:3 | a:1 (PLAINTEXT)
-      KAFKASTORE_BOOTSTRAP_SERVERS=INTERNAL://a:1 SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL=z:2 | a:1 (PLAINTEXT)
-      KAFKA_BROKERS=SSL://a:1 KAFKA_BOOTSTRAP_SERVERS=b:2 | a:1 (SSL)
-      KAFKASTORE_CONNECTION_URL=z:2/kafka | the brokers of ZooKeeper z:2/kafka (PLAINTEXT)
-      """)
+          KAFKASTORE_BOOTSTRAP_SERVERS="a:1,b:2," | a:1,b:2 (PLAINTEXT)
+          KAFKASTORE_BOOTSTRAP_SERVERS=PLAINTEXT://a:1,PLAINTEXT_HOST://localhost:2,SSL://a:3 | a:1 (PLAINTEXT)
+          KAFKASTORE_BOOTSTRAP_SERVERS=INTERNAL://a:1 SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL=z:2 | a:1 (PLAINTEXT)
+          KAFKA_BROKERS=SSL://a:1 KAFKA_BOOTSTRAP_SERVERS=b:2 | a:1 (SSL)
+          KAFKASTORE_CONNECTION_URL=z:2/kafka | the brokers of ZooKeeper z:2/kafka (PLAINTEXT)
+          """)
   void variablesWithoutABrokersRunOnlyTheRegistry(String settings, String cluster) {
     ServerConfig config = variables("SCHEMA_REGISTRY_" + settings).config();
     assertNull(config.broker());
@@ -289,18 +289,18 @@ class RegistryConfigTest {
       delimiter = '|',
       textBlock =
           """
-      SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=k:x | SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: k:x is not a valid address
-      SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL=z:x | SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL: z:x is not a valid address
-      SCHEMA_REGISTRY_KAFKA_BROKERS=SSL://k:1 SCHEMA_REGISTRY_KAFKASTORE_SECURITY_PROTOCOL=PLAINTEXT | SCHEMA_REGISTRY_KAFKA_BROKERS: no address is for
-      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_KAFKASTORE_SECURITY_PROTOCOL=TLS | SCHEMA_REGISTRY_KAFKASTORE_SECURITY_PROTOCOL: security.protocol: TLS
-      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_MASTER_ELIGIBILITY=no | SCHEMA_REGISTRY_MASTER_ELIGIBILITY: no is not true or false
-      SCHEMA_REGISTRY_KAFKA_BROKERS=SASL_SSL://k:1 | kafkastore.sasl.jaas.config is not set
-      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_KAFKASTORE_TOPIC=a/b | SCHEMA_REGISTRY_KAFKASTORE_TOPIC: a/b is not
-      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_LISTENERS=https://:1 | SCHEMA_REGISTRY_LISTENERS: HTTPS needs a key store
-      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC SCHEMA_REGISTRY_AUTHENTICATION_REALM=R | there is no JAAS section R
-      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BEARER | SCHEMA_REGISTRY_AUTHENTICATION_METHOD: this access control
-      KAFKA_BROKER_ID=1 SCHEMA_REGISTRY_LISTENERS=http://:1 SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC | SCHEMA_REGISTRY_AUTHENTICATION_METHOD: this access control
-      """)
+          SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=k:x | SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: k:x is not a valid address
+          SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL=z:x | SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL: z:x is not a valid address
+          SCHEMA_REGISTRY_KAFKA_BROKERS=SSL://k:1 SCHEMA_REGISTRY_KAFKASTORE_SECURITY_PROTOCOL=PLAINTEXT | SCHEMA_REGISTRY_KAFKA_BROKERS: no address is for
+          SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_KAFKASTORE_SECURITY_PROTOCOL=TLS | SCHEMA_REGISTRY_KAFKASTORE_SECURITY_PROTOCOL: security.protocol: TLS
+          SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_MASTER_ELIGIBILITY=no | SCHEMA_REGISTRY_MASTER_ELIGIBILITY: no is not true or false
+          SCHEMA_REGISTRY_KAFKA_BROKERS=SASL_SSL://k:1 | kafkastore.sasl.jaas.config is not set
+          SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_KAFKASTORE_TOPIC=a/b | SCHEMA_REGISTRY_KAFKASTORE_TOPIC: a/b is not
+          SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_LISTENERS=https://:1 | SCHEMA_REGISTRY_LISTENERS: HTTPS needs a key store
+          SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC SCHEMA_REGISTRY_AUTHENTICATION_REALM=R | there is no JAAS section R
+          SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BEARER | SCHEMA_REGISTRY_AUTHENTICATION_METHOD: this access control
+          KAFKA_BROKER_ID=1 SCHEMA_REGISTRY_LISTENERS=http://:1 SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC | SCHEMA_REGISTRY_AUTHENTICATION_METHOD: this access control
+          """)
   void errorNamesTheVariable(String settings, String expected) {
     String error = assertThrows(ConfigException.class, () -> variables(settings)).toString();
     assertTrue(error.contains(expected), error);

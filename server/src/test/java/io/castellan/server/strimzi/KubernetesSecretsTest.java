@@ -103,17 +103,16 @@ class KubernetesSecretsTest {
     withOwnProvider.putAll(reference);
 
     Map.of(PROVIDER, reference, Map.<String, String>of(), withOwnProvider)
-        .forEach(
-            (fileKeys, dynamic) -> {
-              Settings file = ServerPropertiesParser.of(fileKeys);
-              ConfigException refusal =
-                  assertThrows(
-                      ConfigException.class,
-                      () -> BrokerConfigLayers.check(file, dynamic, Set.of(key)));
-              assertTrue(
-                  refusal.toString().contains("only server.properties may refer to it"),
-                  refusal::toString);
-            });
+        .forEach((fileKeys, dynamic) -> {
+          Settings file = ServerPropertiesParser.of(fileKeys);
+          ConfigException refusal =
+              assertThrows(
+                  ConfigException.class,
+                  () -> BrokerConfigLayers.check(file, dynamic, Set.of(key)));
+          assertTrue(
+              refusal.toString().contains("only server.properties may refer to it"),
+              refusal::toString);
+        });
     assertEquals(List.of(), api.requests);
   }
 

@@ -109,12 +109,11 @@ class StrimziPodTest {
               : new BrokerService(config, () -> null, null, (lane, cause) -> {}, () -> {});
       health.onStarting(List.of(service));
       started =
-          new FutureTask<>(
-              () -> {
-                service.start();
-                health.onStarted();
-                return true;
-              });
+          new FutureTask<>(() -> {
+            service.start();
+            health.onStarted();
+            return true;
+          });
       thread = new Thread(started);
     }
 
@@ -333,11 +332,10 @@ class StrimziPodTest {
       assertEquals("200 {\"brokerState\":1}", brokerState(true));
       node.begin();
       try {
-        Await.eventually(
-            () ->
-                assertEquals(
-                    "200 {\"brokerState\":2,\"recoveryState\":{\"remainingLogsToRecover\":1,\"remainingSegmentsToRecover\":0}}",
-                    brokerState(true)));
+        Await.eventually(() ->
+            assertEquals(
+                "200 {\"brokerState\":2,\"recoveryState\":{\"remainingLogsToRecover\":1,\"remainingSegmentsToRecover\":0}}",
+                brokerState(true)));
         assertEquals("503 Not ready: the server is starting\n", ready());
       } finally {
         shell(partition, "exec 3<>leader-epoch-checkpoint && rm leader-epoch-checkpoint");
@@ -376,18 +374,17 @@ class StrimziPodTest {
       assertTrue(node.health.isRunning());
       admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
 
-      Await.eventually(
-          () ->
-              assertHas(
-                  scrape(port),
-                  "kafka_controller_controllerstats_uncleanleaderelectionspersec_total 0.0",
-                  "kafka_controller_kafkacontroller_activecontrollercount 1.0",
-                  "kafka_log_log_size{topic=\"t\",partition=\"0\"",
-                  "kafka_network_requestmetrics_totaltimems{request=\"CreateTopics\",quantile=\"0.5\"",
-                  "kafka_network_requestmetrics_totaltimems_sum{",
-                  "kafka_server_raft_metrics_current_state_info{current_state=\"leader\",} 1.0",
-                  "kafka_server_replicamanager_leadercount 1.0",
-                  "kafka_server_socket_server_metrics_connection_count{"));
+      Await.eventually(() ->
+          assertHas(
+              scrape(port),
+              "kafka_controller_controllerstats_uncleanleaderelectionspersec_total 0.0",
+              "kafka_controller_kafkacontroller_activecontrollercount 1.0",
+              "kafka_log_log_size{topic=\"t\",partition=\"0\"",
+              "kafka_network_requestmetrics_totaltimems{request=\"CreateTopics\",quantile=\"0.5\"",
+              "kafka_network_requestmetrics_totaltimems_sum{",
+              "kafka_server_raft_metrics_current_state_info{current_state=\"leader\",} 1.0",
+              "kafka_server_replicamanager_leadercount 1.0",
+              "kafka_server_socket_server_metrics_connection_count{"));
       Set<String> served =
           scrape(port).lines().map(line -> line.split("[ {]", 2)[0]).collect(Collectors.toSet());
       assertEquals(
@@ -408,9 +405,8 @@ class StrimziPodTest {
               .get(ALLOW_LIST)
               .value());
       allowOnly(admin, ".*_brokerstate");
-      Await.eventually(
-          () ->
-              assertEquals(List.of("kafka_server_kafkaserver_brokerstate 3.0"), kafkaSeries(port)));
+      Await.eventually(() ->
+          assertEquals(List.of("kafka_server_kafkaserver_brokerstate 3.0"), kafkaSeries(port)));
 
       allowOnly(admin, "(");
       Await.eventually(() -> assertHas(scrape(port), "kafka_server_replicamanager_leadercount"));
@@ -426,11 +422,10 @@ class StrimziPodTest {
       assertTrue(node.health.isRunning());
       allowOnly(admin, ".*_activecontrollercount");
 
-      Await.eventually(
-          () ->
-              assertEquals(
-                  List.of("kafka_controller_kafkacontroller_activecontrollercount 1.0"),
-                  kafkaSeries(port)));
+      Await.eventually(() ->
+          assertEquals(
+              List.of("kafka_controller_kafkacontroller_activecontrollercount 1.0"),
+              kafkaSeries(port)));
     }
   }
 

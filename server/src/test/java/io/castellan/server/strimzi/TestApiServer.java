@@ -81,12 +81,11 @@ final class TestApiServer implements AutoCloseable {
   void put(String name, Map<String, String> data) {
     String fields =
         data.entrySet().stream()
-            .map(
-                e ->
-                    "\"%s\":\"%s\""
-                        .formatted(
-                            e.getKey(),
-                            Base64.getEncoder().encodeToString(e.getValue().getBytes(UTF_8))))
+            .map(e ->
+                "\"%s\":\"%s\""
+                    .formatted(
+                        e.getKey(),
+                        Base64.getEncoder().encodeToString(e.getValue().getBytes(UTF_8))))
             .collect(Collectors.joining(","));
     secrets.put(
         "/api/v1/namespaces/shop/secrets/" + name,

@@ -54,12 +54,11 @@ class InProcessZkClientTest implements ZkSessionEventListener {
         // the first is sent.
         server
             .localEventLoops()
-            .execute(
-                () -> {
-                  for (int i = 0; i < requests; i++) {
-                    client.getData("/", false, result -> results.add(result.error()));
-                  }
-                });
+            .execute(() -> {
+              for (int i = 0; i < requests; i++) {
+                client.getData("/", false, result -> results.add(result.error()));
+              }
+            });
         for (int i = 0; i < requests; i++) {
           KeeperError result = results.poll(20, TimeUnit.SECONDS);
 

@@ -102,12 +102,11 @@ public final class ClassLoaderIsolatedServer implements ServerHandle {
       String name, int partitions, int replicationFactor, Map<String, String> config) {
     return Objects.requireNonNull(server, "The node has not started")
         .createTopic(name, partitions, replicationFactor, config)
-        .thenAccept(
-            error -> {
-              if (error != ErrorCode.NONE) {
-                throw new IllegalStateException("the broker reported " + error);
-              }
-            });
+        .thenAccept(error -> {
+          if (error != ErrorCode.NONE) {
+            throw new IllegalStateException("the broker reported " + error);
+          }
+        });
   }
 
   @Override

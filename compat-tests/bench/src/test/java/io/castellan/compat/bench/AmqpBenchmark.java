@@ -70,14 +70,13 @@ final class AmqpBenchmark {
           figures.put(
               "AMQP resident memory at rest, MiB",
               server.usage().residentBytes() / (double) (1 << 20));
-          ONE_QUEUE.forEach(
-              load ->
-                  measure(
-                      List.of(node),
-                      load.name,
-                      PERF_TEST_MESSAGES,
-                      () -> perfTest(node, load),
-                      figures));
+          ONE_QUEUE.forEach(load ->
+              measure(
+                  List.of(node),
+                  load.name,
+                  PERF_TEST_MESSAGES,
+                  () -> perfTest(node, load),
+                  figures));
         });
   }
 

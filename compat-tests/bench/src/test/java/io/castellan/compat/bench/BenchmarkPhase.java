@@ -10,9 +10,8 @@ import java.time.Duration;
 @SuppressWarnings("ImmutableEnumChecker") // The runners have no state.
 enum BenchmarkPhase {
   /** Measures startup with empty data directories, until both protocols respond. */
-  START(
-      run ->
-          new StartupMemoryAndZnodeBenchmark(run.loadGenerator(), run::add).measureStartupTime()),
+  START(run ->
+      new StartupMemoryAndZnodeBenchmark(run.loadGenerator(), run::add).measureStartupTime()),
   /** Measures resident memory shortly after startup, with no clients connected. */
   MEMORY(SharedRunners.ZOOKEEPER),
   /** Produces 1 KiB records with producer-perf-test and acks=1, at maximum rate. */
@@ -69,15 +68,11 @@ enum BenchmarkPhase {
   /** Measures the time until the last of 300 watchers of one znode has its event. */
   FANOUT(WatchFanOutBenchmark::measure),
   /** Measures p99.9 write latency during snapshots of a million znodes. Takes minutes. */
-  SNAPSHOT(
-      run ->
-          run.add(new LargeDataTreeBenchmark(run.loadGenerator()).measureWritesDuringSnapshots())),
+  SNAPSHOT(run ->
+      run.add(new LargeDataTreeBenchmark(run.loadGenerator()).measureWritesDuringSnapshots())),
   /** Measures heap usage and restart time with two million znodes. Takes minutes. */
-  TREE(
-      run ->
-          new LargeDataTreeBenchmark(run.loadGenerator())
-              .measureHeapAndRestart()
-              .forEach(run::add)),
+  TREE(run ->
+      new LargeDataTreeBenchmark(run.loadGenerator()).measureHeapAndRestart().forEach(run::add)),
   /** Measures the heap used by one session's million watches on distinct paths. */
   WATCH(run -> run.add(new LargeDataTreeBenchmark(run.loadGenerator()).measureHeapPerWatch())),
   /** Measures the server CPU time of offset commits. */

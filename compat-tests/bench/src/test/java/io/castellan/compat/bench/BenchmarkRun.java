@@ -33,9 +33,8 @@ final class BenchmarkRun {
 
   /** Adds a row for each of Castellan's figures. The original's have the same labels, or none. */
   void add(Map<String, Double> original, Map<String, Double> castellan) {
-    castellan.forEach(
-        (label, value) ->
-            add(new BenchmarkResult(label, original.getOrDefault(label, Double.NaN), value)));
+    castellan.forEach((label, value) ->
+        add(new BenchmarkResult(label, original.getOrDefault(label, Double.NaN), value)));
   }
 
   /** Adds a row to the table of production loads and prints it as progress. */

@@ -30,13 +30,12 @@ record BenchmarkTarget(String name, SingleBroker servers) {
 
   /** Returns the CPU seconds that the server processes used while {@code load} ran. */
   double cpuSeconds(Supplier<CliToolResult> load) {
-    return cpuSecondsOf(
-        () -> {
-          CliToolResult run = load.get();
-          if (run.exitCode() != 0) {
-            throw new IllegalStateException("Load against " + name + " failed: " + run);
-          }
-        });
+    return cpuSecondsOf(() -> {
+      CliToolResult run = load.get();
+      if (run.exitCode() != 0) {
+        throw new IllegalStateException("Load against " + name + " failed: " + run);
+      }
+    });
   }
 
   /**

@@ -147,11 +147,10 @@ final class DeviceFleet implements AutoCloseable {
     devices.subList(first, end).forEach(Client::connect);
     if (end < size()) {
       connecting++; // For the remaining batches.
-      loop.execute(
-          () -> {
-            connecting--;
-            connectFrom(end);
-          });
+      loop.execute(() -> {
+        connecting--;
+        connectFrom(end);
+      });
     }
   }
 
@@ -187,14 +186,13 @@ final class DeviceFleet implements AutoCloseable {
 
   private boolean run(Duration limit, Runnable start, BooleanSupplier next) {
     CompletableFuture<Boolean> end = new CompletableFuture<>();
-    loop.execute(
-        () -> {
-          start.run();
-          stepEnd = end;
-          step = next;
-          loop.schedule(() -> end.complete(false), limit.toMillis(), TimeUnit.MILLISECONDS);
-          advance();
-        });
+    loop.execute(() -> {
+      start.run();
+      stepEnd = end;
+      step = next;
+      loop.schedule(() -> end.complete(false), limit.toMillis(), TimeUnit.MILLISECONDS);
+      advance();
+    });
     return end.join();
   }
 

@@ -182,17 +182,16 @@ final class GroupScaleScenario implements ScaleScenario {
             ApiKey.JOIN_GROUP,
             VERSION,
             groups.stream()
-                .map(
-                    group ->
-                        new JoinGroup.Request(
-                            group,
-                            SESSION_TIMEOUT_MS,
-                            SESSION_TIMEOUT_MS,
-                            "",
-                            null,
-                            "consumer",
-                            protocols,
-                            null)),
+                .map(group ->
+                    new JoinGroup.Request(
+                        group,
+                        SESSION_TIMEOUT_MS,
+                        SESSION_TIMEOUT_MS,
+                        "",
+                        null,
+                        "consumer",
+                        protocols,
+                        null)),
             JoinGroup.Response.class);
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < groups.size(); i++) {

@@ -140,9 +140,8 @@ final class MirrorBenchmark {
       long records = 0;
       Map<String, Double> figures = new LinkedHashMap<>();
       for (String start : List.of("first copy", "restart")) {
-        all.forEach(
-            each ->
-                producer.send(new ProducerRecord<>(each.topic(), each.partition(), null, value)));
+        all.forEach(each ->
+            producer.send(new ProducerRecord<>(each.topic(), each.partition(), null, value)));
         producer.flush();
         records += all.size();
         long startNanos = System.nanoTime();

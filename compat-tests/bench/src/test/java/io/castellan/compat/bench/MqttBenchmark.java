@@ -169,19 +169,18 @@ final class MqttBenchmark {
 
   private static void print(Map<String, Map<Server, Figure>> table) {
     System.out.printf(ROW, "MQTT sessions", "Mosquitto", "RabbitMQ", "Castellan", "ratio");
-    table.forEach(
-        (label, row) -> {
-          Figure rabbit = row.getOrDefault(Server.RABBITMQ, Figure.NONE);
-          Figure castellan = row.getOrDefault(Server.CASTELLAN, Figure.NONE);
-          double ratio = castellan.exact() / rabbit.exact();
-          System.out.printf(
-              ROW,
-              label,
-              row.getOrDefault(Server.MOSQUITTO, Figure.NONE),
-              rabbit,
-              castellan,
-              Double.isFinite(ratio) ? String.format(Locale.ROOT, "%.2f", ratio) : "-");
-        });
+    table.forEach((label, row) -> {
+      Figure rabbit = row.getOrDefault(Server.RABBITMQ, Figure.NONE);
+      Figure castellan = row.getOrDefault(Server.CASTELLAN, Figure.NONE);
+      double ratio = castellan.exact() / rabbit.exact();
+      System.out.printf(
+          ROW,
+          label,
+          row.getOrDefault(Server.MOSQUITTO, Figure.NONE),
+          rabbit,
+          castellan,
+          Double.isFinite(ratio) ? String.format(Locale.ROOT, "%.2f", ratio) : "-");
+    });
   }
 
   private void run(boolean clean) {

@@ -174,12 +174,11 @@ final class ProductionLoadBenchmark implements AutoCloseable {
       BrokerUnderTest.Running broker, ProductionBenchmarkWorkload load, Step step, String topic) {
     BenchmarkTarget target = broker.target();
     double cpuSeconds =
-        target.cpuSecondsOf(
-            () -> {
-              perform(step.operation(), broker, load, topic);
-              // Include the JIT compilation and garbage collection that the step caused.
-              target.awaitIdle();
-            });
+        target.cpuSecondsOf(() -> {
+          perform(step.operation(), broker, load, topic);
+          // Include the JIT compilation and garbage collection that the step caused.
+          target.awaitIdle();
+        });
     return cpuSeconds / step.operation().divisor;
   }
 

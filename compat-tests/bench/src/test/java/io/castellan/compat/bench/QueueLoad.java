@@ -51,12 +51,11 @@ final class QueueLoad implements AutoCloseable {
   QueueLoad(ConnectionFactory factory, Shape shape) throws IOException {
     this.shape = shape;
     window = new Semaphore(shape.window);
-    factory.setSocketConfigurator(
-        socket -> {
-          socket.setTcpNoDelay(true);
-          socket.setSendBufferSize(SOCKET_BYTES);
-          socket.setReceiveBufferSize(SOCKET_BYTES);
-        });
+    factory.setSocketConfigurator(socket -> {
+      socket.setTcpNoDelay(true);
+      socket.setSendBufferSize(SOCKET_BYTES);
+      socket.setReceiveBufferSize(SOCKET_BYTES);
+    });
     publisher = connect(factory).createChannel();
     publisher.confirmSelect();
     // A refused message is never released, so its round times out.

@@ -238,13 +238,12 @@ final class QueueStateBenchmark {
     List<Callable<Channel>> clients = new ArrayList<>();
     for (int i = 0; i < CONNECTIONS; i++) {
       Channel channel = connect();
-      clients.add(
-          () -> {
-            for (int n = next.getAndIncrement(); n < count; n = next.getAndIncrement()) {
-              task.run(channel, n);
-            }
-            return channel;
-          });
+      clients.add(() -> {
+        for (int n = next.getAndIncrement(); n < count; n = next.getAndIncrement()) {
+          task.run(channel, n);
+        }
+        return channel;
+      });
     }
     ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
     try {

@@ -30,14 +30,10 @@ final class ScaleBenchmark {
     int size = scenario.fullSize() / 100 * PERCENT;
     Map<String, ScaleResult.Cost> tenth = costs(scenario, size / 10);
     costs(scenario, size)
-        .forEach(
-            (step, full) ->
-                run.add(
-                    new ScaleResult(
-                        scenario.name() + ": " + step,
-                        size,
-                        requireNonNull(tenth.get(step)),
-                        full)));
+        .forEach((step, full) ->
+            run.add(
+                new ScaleResult(
+                    scenario.name() + ": " + step, size, requireNonNull(tenth.get(step)), full)));
   }
 
   /**

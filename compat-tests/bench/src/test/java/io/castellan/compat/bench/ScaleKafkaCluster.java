@@ -115,10 +115,9 @@ final class ScaleKafkaCluster implements ScaleStepMeter.Servers, AutoCloseable {
   boolean createTopics(List<String> names, int partitions) throws IOException {
     List<CreateTopics.Request.CreatableTopic> topics =
         names.stream()
-            .map(
-                name ->
-                    new CreateTopics.Request.CreatableTopic(
-                        name, partitions, (short) BROKERS, List.of(), List.of()))
+            .map(name ->
+                new CreateTopics.Request.CreatableTopic(
+                    name, partitions, (short) BROKERS, List.of(), List.of()))
             .toList();
     try (RawKafkaConnection controller = connect(Math.max(0, controllerId()))) {
       CreateTopics.Response response =

@@ -228,15 +228,14 @@ final class WebConsolePageBenchmark {
     double[] millis = new double[REQUESTS];
     int[] length = new int[1];
     double cpuSeconds =
-        server.cpuSecondsOf(
-            () -> {
-              for (int i = 0; i < REQUESTS; i++) {
-                long startNanos = System.nanoTime();
-                HttpResponse<byte[]> response = get(port, path);
-                millis[i] = (System.nanoTime() - startNanos) / 1e6;
-                length[0] = successfulBody(response).length();
-              }
-            });
+        server.cpuSecondsOf(() -> {
+          for (int i = 0; i < REQUESTS; i++) {
+            long startNanos = System.nanoTime();
+            HttpResponse<byte[]> response = get(port, path);
+            millis[i] = (System.nanoTime() - startNanos) / 1e6;
+            length[0] = successfulBody(response).length();
+          }
+        });
     double first = millis[0];
     Arrays.sort(millis);
     double median = millis[REQUESTS / 2];

@@ -84,13 +84,12 @@ public final class SoakLauncher {
               .start();
       // Namespaces outlive their processes, so they must also be deleted after Ctrl-C.
       Thread cleanup =
-          new Thread(
-              () -> {
-                try (network) {
-                  test.descendants().forEach(ProcessHandle::destroyForcibly);
-                  test.destroyForcibly();
-                }
-              });
+          new Thread(() -> {
+            try (network) {
+              test.descendants().forEach(ProcessHandle::destroyForcibly);
+              test.destroyForcibly();
+            }
+          });
       Runtime.getRuntime().addShutdownHook(cleanup);
       test.getInputStream().transferTo(System.out);
       int status = test.onExit().join().exitValue();

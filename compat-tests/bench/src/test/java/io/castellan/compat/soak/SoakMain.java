@@ -196,10 +196,8 @@ final class SoakMain {
         "Longest recovery after a fault ended: %.1f s%n",
         longestRecovery.toMillis() / 1e3);
     System.out.println("Acknowledged or verified operations, none lost, duplicated or reordered:");
-    workloads.forEach(
-        workload ->
-            System.out.printf(
-                Locale.ROOT, "  %-24s %,10d%n", workload.name(), workload.completed()));
+    workloads.forEach(workload ->
+        System.out.printf(Locale.ROOT, "  %-24s %,10d%n", workload.name(), workload.completed()));
   }
 
   private void checkTrends(Duration duration) {

@@ -71,15 +71,14 @@ public enum MetadataVersion {
     return Arrays.stream(values())
         .filter(version -> version.releaseName().equals(wanted) || version.release().equals(wanted))
         .reduce((earlier, later) -> later)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "Unknown metadata.version '"
-                        + text
-                        + "'. Supported metadata.version are: "
-                        + Arrays.stream(values())
-                            .map(MetadataVersion::releaseName)
-                            .collect(Collectors.joining(", "))));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "Unknown metadata.version '"
+                    + text
+                    + "'. Supported metadata.version are: "
+                    + Arrays.stream(values())
+                        .map(MetadataVersion::releaseName)
+                        .collect(Collectors.joining(", "))));
   }
 
   /** Returns the feature level. */

@@ -127,19 +127,18 @@ final class ChunkedRecordsResponseWriter extends ChannelDuplexHandler {
 
   private void requestNextPart(ChannelHandlerContext ctx, RecordsStream source) {
     awaitingPart = true;
-    source.next(
-        part -> {
-          if (ctx.executor().inEventLoop()) {
-            onPart(ctx, source, part);
-            return;
-          }
-          try {
-            ctx.executor().execute(() -> onPart(ctx, source, part));
-          } catch (RejectedExecutionException eventLoopShutDown) {
-            ReferenceCountUtil.release(part);
-            source.release();
-          }
-        });
+    source.next(part -> {
+      if (ctx.executor().inEventLoop()) {
+        onPart(ctx, source, part);
+        return;
+      }
+      try {
+        ctx.executor().execute(() -> onPart(ctx, source, part));
+      } catch (RejectedExecutionException eventLoopShutDown) {
+        ReferenceCountUtil.release(part);
+        source.release();
+      }
+    });
   }
 
   private void onPart(ChannelHandlerContext ctx, RecordsStream source, @Nullable Object part) {

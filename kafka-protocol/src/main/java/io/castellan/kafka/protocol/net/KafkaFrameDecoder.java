@@ -196,14 +196,13 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
     }
     try {
       ctx.executor()
-          .execute(
-              () -> {
-                try {
-                  unfinished.check(heldBytes);
-                } catch (DecodeException limitExceeded) {
-                  fail(ctx, limitExceeded);
-                }
-              });
+          .execute(() -> {
+            try {
+              unfinished.check(heldBytes);
+            } catch (DecodeException limitExceeded) {
+              fail(ctx, limitExceeded);
+            }
+          });
       return true;
     } catch (RejectedExecutionException eventLoopShutDown) {
       return false;

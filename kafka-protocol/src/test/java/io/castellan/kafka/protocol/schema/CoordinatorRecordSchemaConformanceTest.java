@@ -154,10 +154,9 @@ class CoordinatorRecordSchemaConformanceTest {
       count +=
           IntStream.rangeClosed(valid.first(), valid.last())
               .filter(version -> isSupported(message, version))
-              .map(
-                  version ->
-                      ApacheMessageRoundTripTest.assertRoundTrips(
-                          apache, message.name(), (short) version, message.type()))
+              .map(version ->
+                  ApacheMessageRoundTripTest.assertRoundTrips(
+                      apache, message.name(), (short) version, message.type()))
               .sum();
     }
     assertEquals(

@@ -111,31 +111,27 @@ final class KafkaMessageCodecBenchmark {
     T castellan = codec.read(new WireReader(direct.duplicate()));
 
     Cost apacheReads =
-        best(
-            () -> {
-              Message read = empty.get();
-              read.read(new ByteBufferAccessor(bytes.duplicate()), v);
-              lastDecoded = read;
-            });
+        best(() -> {
+          Message read = empty.get();
+          read.read(new ByteBufferAccessor(bytes.duplicate()), v);
+          lastDecoded = read;
+        });
     Cost castellanReads =
-        best(
-            () -> {
-              T read = codec.read(new WireReader(direct.duplicate()));
-              lastDecoded = read;
-            });
+        best(() -> {
+          T read = codec.read(new WireReader(direct.duplicate()));
+          lastDecoded = read;
+        });
     Cost apacheWrites =
-        best(
-            () -> {
-              ObjectSerializationCache sizes = new ObjectSerializationCache();
-              sink += apache.size(sizes, v);
-              apache.write(new ByteBufferAccessor(apacheOut.clear()), sizes, v);
-            });
+        best(() -> {
+          ObjectSerializationCache sizes = new ObjectSerializationCache();
+          sink += apache.size(sizes, v);
+          apache.write(new ByteBufferAccessor(apacheOut.clear()), sizes, v);
+        });
     Cost castellanWrites =
-        best(
-            () -> {
-              codec.write(castellan, new WireWriter(out.clear()));
-              sink += out.writerIndex();
-            });
+        best(() -> {
+          codec.write(castellan, new WireWriter(out.clear()));
+          sink += out.writerIndex();
+        });
     print(description + ", read", apacheReads, castellanReads);
     print(description + ", write", apacheWrites, castellanWrites);
     direct.release();

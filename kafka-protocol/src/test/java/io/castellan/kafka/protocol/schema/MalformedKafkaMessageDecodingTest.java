@@ -37,17 +37,14 @@ class MalformedKafkaMessageDecodingTest {
 
   @Test
   void truncatedMessagesThrowDecodeException() {
-    forSomeVersions(
-        (codec, bytes, description) -> {
-          int step = 1 + bytes.length / (4 * CORRUPTED_POSITIONS);
-          for (int length = 0; length < bytes.length; length += step) {
-            ByteBuf in = Unpooled.wrappedBuffer(bytes, 0, length);
-            assertThrows(
-                DecodeException.class,
-                () -> codec.read(in),
-                description + " truncated to " + length);
-          }
-        });
+    forSomeVersions((codec, bytes, description) -> {
+      int step = 1 + bytes.length / (4 * CORRUPTED_POSITIONS);
+      for (int length = 0; length < bytes.length; length += step) {
+        ByteBuf in = Unpooled.wrappedBuffer(bytes, 0, length);
+        assertThrows(
+            DecodeException.class, () -> codec.read(in), description + " truncated to " + length);
+      }
+    });
   }
 
   @Test
@@ -60,24 +57,23 @@ class MalformedKafkaMessageDecodingTest {
       {(byte) 0xff, (byte) 0xff, (byte) 0xff, (byte) 0xff, 0x07},
       {(byte) 0x80, 0, 0, 0}
     };
-    forSomeVersions(
-        (codec, bytes, description) -> {
-          ByteBuf in = Unpooled.buffer(bytes.length);
-          int step = 1 + bytes.length / CORRUPTED_POSITIONS;
-          try {
-            for (int position = 0; position < bytes.length; position += step) {
-              for (byte[] badLength : badLengths) {
-                in.clear().writeBytes(bytes);
-                in.setBytes(
-                    position, badLength, 0, Math.min(badLength.length, bytes.length - position));
-                assertBoundedAllocation(codec, in, description + " corrupted at " + position);
-              }
-            }
-            assertEquals(1, in.refCnt(), description);
-          } finally {
-            in.release();
+    forSomeVersions((codec, bytes, description) -> {
+      ByteBuf in = Unpooled.buffer(bytes.length);
+      int step = 1 + bytes.length / CORRUPTED_POSITIONS;
+      try {
+        for (int position = 0; position < bytes.length; position += step) {
+          for (byte[] badLength : badLengths) {
+            in.clear().writeBytes(bytes);
+            in.setBytes(
+                position, badLength, 0, Math.min(badLength.length, bytes.length - position));
+            assertBoundedAllocation(codec, in, description + " corrupted at " + position);
           }
-        });
+        }
+        assertEquals(1, in.refCnt(), description);
+      } finally {
+        in.release();
+      }
+    });
   }
 
   @Test

@@ -76,9 +76,8 @@ public final class EveryBroker {
         "full ISRs",
         all ->
             all.stream()
-                .allMatch(
-                    each ->
-                        each.leaderId() >= 0 && each.isrNodes().containsAll(each.replicaNodes())));
+                .allMatch(each ->
+                    each.leaderId() >= 0 && each.isrNodes().containsAll(each.replicaNodes())));
   }
 
   /** Waits until the topic exists, and its partitions, in order, meet the condition. */

@@ -100,11 +100,10 @@ class ForksTest {
     public static void main(String[] args) throws IOException {
       System.setProperty("fork", "true");
       Thread reporter =
-          new Thread(
-              () -> {
-                Await.strictly(() -> RealTimersLock.waitedNanos() > 2_000_000_000L);
-                System.out.println("waiting");
-              });
+          new Thread(() -> {
+            Await.strictly(() -> RealTimersLock.waitedNanos() > 2_000_000_000L);
+            System.out.println("waiting");
+          });
       reporter.setDaemon(true);
       reporter.start();
       LauncherFactory.create()

@@ -68,15 +68,13 @@ final class NodeSelection {
     } else if (none || !pids.isEmpty()) {
       return pids.stream()
           .distinct()
-          .map(
-              pid ->
-                  LocalNode.of(pid)
-                      .orElseThrow(
-                          () ->
-                              new ConfigException(
-                                  "Process "
-                                      + pid
-                                      + " is not a server. If it is in a container, run this command there")))
+          .map(pid ->
+              LocalNode.of(pid)
+                  .orElseThrow(() ->
+                      new ConfigException(
+                          "Process "
+                              + pid
+                              + " is not a server. If it is in a container, run this command there")))
           .toList();
     } else if (fromEnv) {
       arguments.add(LocalNode.FROM_ENV);

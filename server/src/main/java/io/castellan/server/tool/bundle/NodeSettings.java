@@ -89,12 +89,11 @@ final class NodeSettings {
     attempt(this::readAmqp);
     for (Map<String, String> source :
         List.of(zooKeeper, node.systemProperties(), node.environment())) {
-      source.forEach(
-          (key, value) -> {
-            if (key.matches(".*(passwordPath|PASSWORDS?_FILE)")) {
-              read(node.directory().resolve(value), file -> redactor.learn(text(file)));
-            }
-          });
+      source.forEach((key, value) -> {
+        if (key.matches(".*(passwordPath|PASSWORDS?_FILE)")) {
+          read(node.directory().resolve(value), file -> redactor.learn(text(file)));
+        }
+      });
     }
   }
 
@@ -137,17 +136,15 @@ final class NodeSettings {
     return LISTENER
         .matcher(get("listeners", "PLAINTEXT://:9092"))
         .results()
-        .filter(
-            found ->
-                !internal.contains(found.group(1))
-                    && protocols
-                        .getOrDefault(found.group(1), found.group(1))
-                        .equalsIgnoreCase(protocol))
+        .filter(found ->
+            !internal.contains(found.group(1))
+                && protocols
+                    .getOrDefault(found.group(1), found.group(1))
+                    .equalsIgnoreCase(protocol))
         .findFirst()
-        .map(
-            found ->
-                HostPort.parse(
-                    "listeners", MetricsCollector.connectable(found.group(2), "127.0.0.1"), 0));
+        .map(found ->
+            HostPort.parse(
+                "listeners", MetricsCollector.connectable(found.group(2), "127.0.0.1"), 0));
   }
 
   /** Returns the data directories, grouped as {@code castellan inspect} takes them. */
@@ -210,28 +207,26 @@ final class NodeSettings {
     redactor.learn(node.environment());
     StringBuilder text = new StringBuilder();
     new TreeMap<>(node.environment())
-        .forEach(
-            (name, value) -> {
-              Matcher own = OWN_VARIABLE.matcher(name);
-              if (own.matches()) {
-                boolean isPublic =
-                    name.matches(".*_(HOME|DIR|BASE|PORT|NODENAME)")
-                        || ConfigSecrets.isPublic(
-                            own.group(4).toLowerCase(Locale.ROOT).replace('_', '.'));
-                text.append(name)
-                    .append('=')
-                    .append(isPublic ? Redactor.hideLikely(value) : Redactor.HIDDEN)
-                    .append('\n');
-              }
-            });
+        .forEach((name, value) -> {
+          Matcher own = OWN_VARIABLE.matcher(name);
+          if (own.matches()) {
+            boolean isPublic =
+                name.matches(".*_(HOME|DIR|BASE|PORT|NODENAME)")
+                    || ConfigSecrets.isPublic(
+                        own.group(4).toLowerCase(Locale.ROOT).replace('_', '.'));
+            text.append(name)
+                .append('=')
+                .append(isPublic ? Redactor.hideLikely(value) : Redactor.HIDDEN)
+                .append('\n');
+          }
+        });
     texts.add(Map.entry("environment.txt", text.toString()));
     node.arguments().forEach(redactor::learnEmbedded);
     String options =
         node.arguments().stream()
             .filter(option -> option.matches("-(X|javaagent|agent).*|--[a-z-]+"))
-            .map(
-                option ->
-                    option.replaceFirst("=(?![\\d.]+[kmgKMG]?$).*", "=" + Redactor.HIDDEN) + "\n")
+            .map(option ->
+                option.replaceFirst("=(?![\\d.]+[kmgKMG]?$).*", "=" + Redactor.HIDDEN) + "\n")
             .collect(Collectors.joining());
     texts.add(
         Map.entry(

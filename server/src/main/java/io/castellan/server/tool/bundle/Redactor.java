@@ -74,23 +74,20 @@ final class Redactor {
                 secret, secret.contains("://") ? "" : secret.substring(secret.indexOf(':') + 1)),
             Stream.of(secret.split("[,\\n]")))
         .map(part -> part.strip().replaceAll("^[\"']|[\"'];?$", ""))
-        .filter(
-            part ->
-                part.length() >= MIN_CHARS
-                    && !part.matches("true|false|null|none|-----[A-Z ]+-----"))
+        .filter(part ->
+            part.length() >= MIN_CHARS && !part.matches("true|false|null|none|-----[A-Z ]+-----"))
         .forEach(secrets::add);
   }
 
   void learn(Map<String, String> settings) {
-    settings.forEach(
-        (key, value) -> {
-          learnEmbedded(value);
-          if (isSecretName(key) && !ConfigSecrets.isPublic(key)) {
-            learn(value);
-          } else if (key.equals(InitialScramUsers.KEY)) {
-            learnUsers(value);
-          }
-        });
+    settings.forEach((key, value) -> {
+      learnEmbedded(value);
+      if (isSecretName(key) && !ConfigSecrets.isPublic(key)) {
+        learn(value);
+      } else if (key.equals(InitialScramUsers.KEY)) {
+        learnUsers(value);
+      }
+    });
   }
 
   private void learnUsers(String list) {
@@ -115,22 +112,21 @@ final class Redactor {
     learn(settings);
     StringBuilder text = new StringBuilder();
     new TreeMap<>(settings)
-        .forEach(
-            (key, value) -> {
-              if (isPublic.test(key)) {
-                text.append(key).append('=').append(hideLikely(LogMessageEscaper.escape(value)));
-              } else if (!value.isEmpty()
-                  && (PLAUSIBLE_KEY.matcher(key).matches()
-                      || key.matches("[A-Za-z.]*(password|Password|Digest)"))) {
-                text.append(key).append('=').append(HIDDEN);
-              } else {
-                text.append("# An unknown or empty setting is left out.");
-                if (key.length() >= DISTINCT_CHARS) {
-                  learn(key); // The server's log names unknown keys.
-                }
-              }
-              text.append('\n');
-            });
+        .forEach((key, value) -> {
+          if (isPublic.test(key)) {
+            text.append(key).append('=').append(hideLikely(LogMessageEscaper.escape(value)));
+          } else if (!value.isEmpty()
+              && (PLAUSIBLE_KEY.matcher(key).matches()
+                  || key.matches("[A-Za-z.]*(password|Password|Digest)"))) {
+            text.append(key).append('=').append(HIDDEN);
+          } else {
+            text.append("# An unknown or empty setting is left out.");
+            if (key.length() >= DISTINCT_CHARS) {
+              learn(key); // The server's log names unknown keys.
+            }
+          }
+          text.append('\n');
+        });
     return text.toString();
   }
 

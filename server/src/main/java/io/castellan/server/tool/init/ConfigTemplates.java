@@ -89,14 +89,14 @@ final class ConfigTemplates {
 
   String librdkafka(String password, Path authorities) {
     return """
-        # The administrator's login for kcat -F, and for other clients that use librdkafka.
-        bootstrap.servers=%s
-        security.protocol=SASL_SSL
-        sasl.mechanism=SCRAM-SHA-512
-        sasl.username=%s
-        sasl.password=%s
-        ssl.ca.location=%s
-        """
+    # The administrator's login for kcat -F, and for other clients that use librdkafka.
+    bootstrap.servers=%s
+    security.protocol=SASL_SSL
+    sasl.mechanism=SCRAM-SHA-512
+    sasl.username=%s
+    sasl.password=%s
+    ssl.ca.location=%s
+    """
         .formatted(bootstrapServers(), plan.admin(), password, authorities);
   }
 
@@ -107,23 +107,23 @@ final class ConfigTemplates {
             .map(voter -> voter.id() + "@" + voter.address(Port.CONTROLLER))
             .collect(Collectors.joining(","));
     return """
-        # Written by castellan init, and yours to edit. It holds passwords. See docs/guide/security.md.
-        castellan.paths.relative.to.config=true
+    # Written by castellan init, and yours to edit. It holds passwords. See docs/guide/security.md.
+    castellan.paths.relative.to.config=true
 
-        cluster.id=%s
-        node.id=%s
-        process.roles=%s
-        controller.quorum.voters=%s
+    cluster.id=%s
+    node.id=%s
+    process.roles=%s
+    controller.quorum.voters=%s
 
-        # The first start formats this directory.
-        log.dirs=%s
+    # The first start formats this directory.
+    log.dirs=%s
 
-        listeners=BROKER://%s%s
-        advertised.listeners=BROKER://%s
-        listener.security.protocol.map=BROKER:SASL_SSL,CONTROLLER:SASL_SSL
-        inter.broker.listener.name=BROKER
-        controller.listener.names=CONTROLLER
-        """
+    listeners=BROKER://%s%s
+    advertised.listeners=BROKER://%s
+    listener.security.protocol.map=BROKER:SASL_SSL,CONTROLLER:SASL_SSL
+    inter.broker.listener.name=BROKER
+    controller.listener.names=CONTROLLER
+    """
         .formatted(
             plan.id(),
             node.id(),
@@ -173,38 +173,38 @@ final class ConfigTemplates {
         : common
             + """
 
-        # The hash of the administrator's first password. Only a new cluster reads it.
-        castellan.initial.scram.credentials=%s:SCRAM-SHA-512:%s
-        """
+            # The hash of the administrator's first password. Only a new cluster reads it.
+            castellan.initial.scram.credentials=%s:SCRAM-SHA-512:%s
+            """
                 .formatted(plan.admin(), adminCredential);
   }
 
   private String replication() {
     return """
 
-        # The replicas of a new topic, and how many of them a write with acks=all needs.
-        default.replication.factor=%1$s
-        min.insync.replicas=%2$s
-        offsets.topic.replication.factor=%1$s
-        transaction.state.log.replication.factor=%1$s
-        transaction.state.log.min.isr=%2$s
-        share.coordinator.state.topic.replication.factor=%1$s
-        share.coordinator.state.topic.min.isr=%2$s
-        """
+    # The replicas of a new topic, and how many of them a write with acks=all needs.
+    default.replication.factor=%1$s
+    min.insync.replicas=%2$s
+    offsets.topic.replication.factor=%1$s
+    transaction.state.log.replication.factor=%1$s
+    transaction.state.log.min.isr=%2$s
+    share.coordinator.state.topic.replication.factor=%1$s
+    share.coordinator.state.topic.min.isr=%2$s
+    """
         .formatted(plan.replicas(), Math.max(1, plan.replicas() - 1));
   }
 
   private String services(PlannedNode node) {
     return """
 
-        # The console and the schema registry take Kafka's logins, and apply its ACLs.
-        castellan.console.listener=%s
-        castellan.console.ssl.keystore.type=PEM
-        castellan.console.ssl.keystore.location=node.pem
-        castellan.console.command.config=console.properties
-        castellan.console.public.health.reasons=false
-        castellan.schema.registry.listener=https://%s
-        """
+    # The console and the schema registry take Kafka's logins, and apply its ACLs.
+    castellan.console.listener=%s
+    castellan.console.ssl.keystore.type=PEM
+    castellan.console.ssl.keystore.location=node.pem
+    castellan.console.command.config=console.properties
+    castellan.console.public.health.reasons=false
+    castellan.schema.registry.listener=https://%s
+    """
             .formatted(node.bound(Port.CONSOLE), node.bound(Port.REGISTRY))
         + (plan.hasAmqp()
             ? "\ncastellan.amqp.enable=true\ncastellan.amqp.config.file=rabbitmq.conf\ncastellan.amqp.node.name=%s\n"
@@ -217,25 +217,25 @@ final class ConfigTemplates {
   private String amqp(PlannedNode node) {
     String loopback = node.host().equals("localhost") ? "127.0.0.1" : node.host();
     return """
-        # Written by castellan init, and yours to edit. It holds a password. See docs/guide/security.md.
-        %slisteners.tcp = none
-        listeners.ssl.default = %s
-        ssl_options.certfile = $(CASTELLAN_CONF_DIR)/node.pem
-        ssl_options.keyfile = $(CASTELLAN_CONF_DIR)/node.pem
+    # Written by castellan init, and yours to edit. It holds a password. See docs/guide/security.md.
+    %slisteners.tcp = none
+    listeners.ssl.default = %s
+    ssl_options.certfile = $(CASTELLAN_CONF_DIR)/node.pem
+    ssl_options.keyfile = $(CASTELLAN_CONF_DIR)/node.pem
 
-        management.ssl.port = %s
-        management.ssl.certfile = $(CASTELLAN_CONF_DIR)/node.pem
-        management.ssl.keyfile = $(CASTELLAN_CONF_DIR)/node.pem
-        castellan.public_health_reasons = false
+    management.ssl.port = %s
+    management.ssl.certfile = $(CASTELLAN_CONF_DIR)/node.pem
+    management.ssl.keyfile = $(CASTELLAN_CONF_DIR)/node.pem
+    castellan.public_health_reasons = false
 
-        # The port for rabbitmqctl. The nodes reach each other through Kafka's listener.
-        distribution.listener.interface = 127.0.0.1
+    # The port for rabbitmqctl. The nodes reach each other through Kafka's listener.
+    distribution.listener.interface = 127.0.0.1
 
-        # A new cluster creates this user instead of guest.
-        default_user = %s
-        default_pass = %s
-        anonymous_login_user = none
-        """
+    # A new cluster creates this user instead of guest.
+    default_user = %s
+    default_pass = %s
+    anonymous_login_user = none
+    """
         .formatted(
             node.isLocal() ? "castellan.default_ip = " + loopback + "\n" : "",
             node.address(Port.AMQP).port(),
@@ -247,13 +247,13 @@ final class ConfigTemplates {
   private static String plugin(String protocol, PlannedNode node, Port tcp, Port web) {
     return """
 
-        %1$s.listeners.tcp = none
-        %1$s.listeners.ssl.default = %2$s
-        web_%1$s.tcp.listener = none
-        web_%1$s.ssl.port = %3$s
-        web_%1$s.ssl.certfile = $(CASTELLAN_CONF_DIR)/node.pem
-        web_%1$s.ssl.keyfile = $(CASTELLAN_CONF_DIR)/node.pem
-        """
+    %1$s.listeners.tcp = none
+    %1$s.listeners.ssl.default = %2$s
+    web_%1$s.tcp.listener = none
+    web_%1$s.ssl.port = %3$s
+    web_%1$s.ssl.certfile = $(CASTELLAN_CONF_DIR)/node.pem
+    web_%1$s.ssl.keyfile = $(CASTELLAN_CONF_DIR)/node.pem
+    """
         .formatted(protocol, node.address(tcp).port(), node.address(web).port());
   }
 

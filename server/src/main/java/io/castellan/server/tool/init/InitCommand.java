@@ -325,15 +325,14 @@ public final class InitCommand implements CommandAction {
       String trusted,
       String adminCredential) {
     var templates = new ConfigTemplates(plan);
-    identities.forEach(
-        (node, identity) -> {
-          templates
-              .node(node, adminCredential)
-              .forEach((name, text) -> files.add(node.name() + "/" + name, text));
-          files.add(node.name() + "/node.pem", identity.pem());
-          files.add(node.name() + "/" + AUTHORITIES, trusted);
-          files.add(ClusterPlan.addressFile(node), node.address(Port.KAFKA) + "\n");
-        });
+    identities.forEach((node, identity) -> {
+      templates
+          .node(node, adminCredential)
+          .forEach((name, text) -> files.add(node.name() + "/" + name, text));
+      files.add(node.name() + "/node.pem", identity.pem());
+      files.add(node.name() + "/" + AUTHORITIES, trusted);
+      files.add(ClusterPlan.addressFile(node), node.address(Port.KAFKA) + "\n");
+    });
   }
 
   private void requireEmptyDirectory() throws IOException {

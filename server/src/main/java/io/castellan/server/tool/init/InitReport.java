@@ -58,10 +58,8 @@ final class InitReport {
     if (plan.hasAmqp()) {
       nodes
           .keySet()
-          .forEach(
-              node ->
-                  terminal.print(
-                      "Add " + node.url(Port.MANAGEMENT) + " to amqp.url in your profile."));
+          .forEach(node ->
+              terminal.print("Add " + node.url(Port.MANAGEMENT) + " to amqp.url in your profile."));
     }
   }
 

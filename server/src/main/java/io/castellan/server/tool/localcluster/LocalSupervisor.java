@@ -232,15 +232,14 @@ public final class LocalSupervisor {
 
   private void watch() throws IOException, InterruptedException {
     while (!stopped.await(1, TimeUnit.SECONDS)) {
-      servers.forEach(
-          (id, server) -> {
-            if (!server.isAlive()) {
-              servers.remove(id);
-              terminal.notice(
-                  "server %s (pid %s) has stopped. To start it again, run this in another terminal: %s --node %s"
-                      .formatted(id, server.pid(), again(), id));
-            }
-          });
+      servers.forEach((id, server) -> {
+        if (!server.isAlive()) {
+          servers.remove(id);
+          terminal.notice(
+              "server %s (pid %s) has stopped. To start it again, run this in another terminal: %s --node %s"
+                  .formatted(id, server.pid(), again(), id));
+        }
+      });
       if (servers.isEmpty()) {
         throw new IOException(
             "all servers that this command started have stopped. See their logs in " + directory());

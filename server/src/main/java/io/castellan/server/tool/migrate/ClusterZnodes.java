@@ -93,11 +93,9 @@ record ClusterZnodes(Znodes znodes, Znodes aclZnodes) {
     for (String parent : parents) {
       String path = EntityConfigZnode.ROOT + "/" + parent;
       childData(path)
-          .forEach(
-              (name, znode) ->
-                  configs.put(
-                      parent + "/" + name,
-                      EntityConfigZnode.decode(path + "/" + name, znode.data())));
+          .forEach((name, znode) ->
+              configs.put(
+                  parent + "/" + name, EntityConfigZnode.decode(path + "/" + name, znode.data())));
     }
     return configs;
   }
@@ -107,13 +105,11 @@ record ClusterZnodes(Znodes znodes, Znodes aclZnodes) {
     for (ResourceType type : ResourceType.values()) {
       for (boolean prefixed : List.of(false, true)) {
         childData(aclZnodes, ResourceAclZnode.parent(type, prefixed))
-            .forEach(
-                (name, znode) -> {
-                  ResourcePattern pattern = new ResourcePattern(type, name, prefixed);
-                  acls.put(
-                      pattern,
-                      ResourceAclZnode.decode(ResourceAclZnode.path(pattern), znode.data()));
-                });
+            .forEach((name, znode) -> {
+              ResourcePattern pattern = new ResourcePattern(type, name, prefixed);
+              acls.put(
+                  pattern, ResourceAclZnode.decode(ResourceAclZnode.path(pattern), znode.data()));
+            });
       }
     }
     return acls;

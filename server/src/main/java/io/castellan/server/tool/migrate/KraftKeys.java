@@ -47,12 +47,11 @@ record KraftKeys(Set<String> removed, Map<String, String> added) {
     Settings settings = config.settings();
     export
         .staticKeys()
-        .forEach(
-            (key, value) -> {
-              if (key.startsWith(nodeId + "/")) {
-                added.put(key.substring(key.indexOf('/') + 1), value);
-              }
-            });
+        .forEach((key, value) -> {
+          if (key.startsWith(nodeId + "/")) {
+            added.put(key.substring(key.indexOf('/') + 1), value);
+          }
+        });
     KraftProperties kraft = config.kraft();
     if (kraft == null) {
       settings.originals().keySet().stream()
@@ -94,9 +93,8 @@ record KraftKeys(Set<String> removed, Map<String, String> added) {
     List<Endpoint> bound = new ArrayList<>(listeners.listeners());
     export.voters().stream()
         .filter(voter -> voter.id() == nodeId)
-        .forEach(
-            voter ->
-                bound.add(new Endpoint(name, bindHost(voter, listeners), voter.address().port())));
+        .forEach(voter ->
+            bound.add(new Endpoint(name, bindHost(voter, listeners), voter.address().port())));
     boolean isVoter = bound.size() > listeners.listeners().size();
     added.put("process.roles", isVoter ? "broker,controller" : "broker");
     added.put("node.id", Integer.toString(nodeId));
@@ -118,12 +116,11 @@ record KraftKeys(Set<String> removed, Map<String, String> added) {
     String from = prefix(listeners.interBroker());
     config
         .rawValues()
-        .forEach(
-            (key, value) -> {
-              if (key.startsWith(from) && !protocol.equals("PLAINTEXT")) {
-                added.put(prefix(name) + key.substring(from.length()), value);
-              }
-            });
+        .forEach((key, value) -> {
+          if (key.startsWith(from) && !protocol.equals("PLAINTEXT")) {
+            added.put(prefix(name) + key.substring(from.length()), value);
+          }
+        });
   }
 
   private static String bindHost(QuorumVoter voter, ListenerSettings listeners) {
@@ -176,15 +173,14 @@ record KraftKeys(Set<String> removed, Map<String, String> added) {
     removed.stream()
         .filter(key -> !added.containsKey(key))
         .forEach(key -> text.append("\n    - ").append(key));
-    added.forEach(
-        (key, value) ->
-            text.append("\n    + ")
-                .append(key)
-                .append('=')
-                .append(
-                    key.startsWith(Settings.LISTENER_PREFIX)
-                        ? "(as on the inter-broker listener)"
-                        : value));
+    added.forEach((key, value) ->
+        text.append("\n    + ")
+            .append(key)
+            .append('=')
+            .append(
+                key.startsWith(Settings.LISTENER_PREFIX)
+                    ? "(as on the inter-broker listener)"
+                    : value));
     return text.toString();
   }
 }

@@ -140,10 +140,9 @@ final class LiveZnodes implements Znodes, AutoCloseable {
     missing.removeAll(stored.keySet());
     stored
         .entrySet()
-        .removeIf(
-            znode ->
-                !data.containsKey(znode.getKey())
-                    || Arrays.equals(znode.getValue().data(), data.get(znode.getKey())));
+        .removeIf(znode ->
+            !data.containsKey(znode.getKey())
+                || Arrays.equals(znode.getValue().data(), data.get(znode.getKey())));
     calls.<Create.Response>call(
         missing,
         (path, done) ->

@@ -39,21 +39,20 @@ record LogChanges(Map<Path, Uuid> topicIds, Map<Path, TopicPartition> deleted, L
     Map<TopicPartition, PartitionRecord> assigned = export.partitions();
     assigned.values().removeIf(partition -> !partition.replicas().contains(node.id()));
     Map<Path, TopicPartition> logs = node.logs();
-    logs.forEach(
-        (log, partition) -> {
-          PartitionRecord state = assigned.get(partition);
-          if (export.deletedTopics().contains(partition.topic())) {
-            changes.deleted.put(log, partition);
-          } else if (state == null) {
-            changes.strays.add(log);
-          } else {
-            checkEpoch(log, state);
-            if (needsTopicId(
-                log, state.topicId(), DerivedIds.topic(export.clusterId(), partition.topic()))) {
-              changes.topicIds.put(log, state.topicId());
-            }
-          }
-        });
+    logs.forEach((log, partition) -> {
+      PartitionRecord state = assigned.get(partition);
+      if (export.deletedTopics().contains(partition.topic())) {
+        changes.deleted.put(log, partition);
+      } else if (state == null) {
+        changes.strays.add(log);
+      } else {
+        checkEpoch(log, state);
+        if (needsTopicId(
+            log, state.topicId(), DerivedIds.topic(export.clusterId(), partition.topic()))) {
+          changes.topicIds.put(log, state.topicId());
+        }
+      }
+    });
     boolean lacksLogs = !Set.copyOf(logs.values()).containsAll(assigned.keySet());
     List<Path> logDirs =
         LogSettings.dirs(node.config().settings()).stream()
@@ -68,23 +67,21 @@ record LogChanges(Map<Path, Uuid> topicIds, Map<Path, TopicPartition> deleted, L
     }
     Set<TopicPartition> complete = new HashSet<>();
     for (DataDirectory directory : node.directories()) {
-      logs.forEach(
-          (log, partition) -> {
-            if (!directory.mayHaveLostRecords() && directory.path().equals(log.getParent())) {
-              complete.add(partition);
-            }
-          });
+      logs.forEach((log, partition) -> {
+        if (!directory.mayHaveLostRecords() && directory.path().equals(log.getParent())) {
+          complete.add(partition);
+        }
+      });
     }
-    assigned.forEach(
-        (partition, state) -> {
-          if (state.replicas().size() > 1
-              && state.isr().equals(List.of(node.id()))
-              && !complete.contains(partition)) {
-            throw new MigrationException(
-                "Broker %d would lead %s, but its log is missing or may have lost records in a crash of the machine, so the other replicas would be truncated. Check log.dirs, or start the cluster as it was and stop it cleanly",
-                node.id(), partition);
-          }
-        });
+    assigned.forEach((partition, state) -> {
+      if (state.replicas().size() > 1
+          && state.isr().equals(List.of(node.id()))
+          && !complete.contains(partition)) {
+        throw new MigrationException(
+            "Broker %d would lead %s, but its log is missing or may have lost records in a crash of the machine, so the other replicas would be truncated. Check log.dirs, or start the cluster as it was and stop it cleanly",
+            node.id(), partition);
+      }
+    });
     return changes;
   }
 
@@ -123,13 +120,11 @@ record LogChanges(Map<Path, Uuid> topicIds, Map<Path, TopicPartition> deleted, L
                   + NumberAndTimeFormatter.count(deleted.size(), "log")
                   + " of deleted topics for deletion",
               () ->
-                  deleted.forEach(
-                      (log, partition) ->
-                          DurableFileOps.rename(
-                              log,
-                              log.resolveSibling(
-                                  PartitionDirectoryName.deleting(
-                                      partition, UUID.randomUUID()))))));
+                  deleted.forEach((log, partition) ->
+                      DurableFileOps.rename(
+                          log,
+                          log.resolveSibling(
+                              PartitionDirectoryName.deleting(partition, UUID.randomUUID()))))));
     }
     return steps;
   }

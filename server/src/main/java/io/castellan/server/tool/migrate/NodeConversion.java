@@ -145,14 +145,12 @@ final class NodeConversion {
     for (DataDirectory directory : node.directories()) {
       directory
           .subdirectories()
-          .forEach(
-              (path, name) -> {
-                if (name.state() == PartitionDirectoryName.State.FOREIGN
-                    && !List.of(node.metadataLog(), node.ensembleDir()).contains(path)) {
-                  notes.accept(
-                      "Apache Kafka does not start while " + path + " is in a log directory");
-                }
-              });
+          .forEach((path, name) -> {
+            if (name.state() == PartitionDirectoryName.State.FOREIGN
+                && !List.of(node.metadataLog(), node.ensembleDir()).contains(path)) {
+              notes.accept("Apache Kafka does not start while " + path + " is in a log directory");
+            }
+          });
     }
     Settings settings = node.config().settings();
     if (node.config().kraft() == null && !settings.getText("authorizer.class.name").isEmpty()) {

@@ -80,14 +80,13 @@ final class NodeRevert {
     String clusterId = node.clusterId();
     List<Path> found = new ArrayList<>();
     node.logs()
-        .forEach(
-            (log, partition) -> {
-              if (clusterId != null
-                  && DerivedIds.topic(clusterId, partition.topic())
-                      .equals(PartitionMetadataFile.read(log))) {
-                found.add(log);
-              }
-            });
+        .forEach((log, partition) -> {
+          if (clusterId != null
+              && DerivedIds.topic(clusterId, partition.topic())
+                  .equals(PartitionMetadataFile.read(log))) {
+            found.add(log);
+          }
+        });
     return found;
   }
 }

@@ -106,12 +106,11 @@ record StoppedNode(
     for (DataDirectory directory : directories) {
       directory
           .subdirectories()
-          .forEach(
-              (path, name) -> {
-                if (name.topicPartition() != null) {
-                  logs.put(path, name.topicPartition());
-                }
-              });
+          .forEach((path, name) -> {
+            if (name.topicPartition() != null) {
+              logs.put(path, name.topicPartition());
+            }
+          });
     }
     return logs;
   }

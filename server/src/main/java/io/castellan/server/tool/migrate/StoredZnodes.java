@@ -40,12 +40,11 @@ record StoredZnodes(ImmutableDataTree tree, String chroot) implements Znodes {
   @Override
   public long lastZxid() {
     long[] last = {0};
-    tree.forEach(
-        (path, znode) -> {
-          if (!znode.isEphemeral() && !path.equals("/") && !path.endsWith(BrokerZnode.PARENT)) {
-            last[0] = Math.max(last[0], Math.max(znode.mzxid(), znode.pzxid()));
-          }
-        });
+    tree.forEach((path, znode) -> {
+      if (!znode.isEphemeral() && !path.equals("/") && !path.endsWith(BrokerZnode.PARENT)) {
+        last[0] = Math.max(last[0], Math.max(znode.mzxid(), znode.pzxid()));
+      }
+    });
     return last[0];
   }
 

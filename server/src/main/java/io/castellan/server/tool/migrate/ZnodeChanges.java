@@ -80,9 +80,8 @@ final class ZnodeChanges {
         .forEach(id -> deletes.add(DelegationTokenZnode.path(id)));
     image
         .tokens()
-        .forEach(
-            (id, token) ->
-                writes.put(DelegationTokenZnode.path(id), DelegationTokenZnode.encode(token)));
+        .forEach((id, token) ->
+            writes.put(DelegationTokenZnode.path(id), DelegationTokenZnode.encode(token)));
     long next = image.nextProducerId();
     if (next > 0) {
       long first = Math.max(0, next - ProducerIdBlockZnode.BLOCK_SIZE);
@@ -212,17 +211,16 @@ final class ZnodeChanges {
     cluster.acls().keySet().stream()
         .filter(pattern -> !acls.containsKey(pattern))
         .forEach(pattern -> aclDeletes.add(ResourceAclZnode.path(pattern)));
-    acls.forEach(
-        (pattern, entries) -> {
-          // Dropping such an entry could grant access, if it is a DENY.
-          if (pattern.name().contains("/")
-              || entries.values().stream().anyMatch(entry -> entry.host().contains("/"))) {
-            throw new MigrationException(
-                "ZooKeeper mode has no ACLs with a / in the resource name or the host. Start the cluster and remove those of %s",
-                pattern);
-          }
-          aclWrites.put(ResourceAclZnode.path(pattern), ResourceAclZnode.encode(entries.values()));
-        });
+    acls.forEach((pattern, entries) -> {
+      // Dropping such an entry could grant access, if it is a DENY.
+      if (pattern.name().contains("/")
+          || entries.values().stream().anyMatch(entry -> entry.host().contains("/"))) {
+        throw new MigrationException(
+            "ZooKeeper mode has no ACLs with a / in the resource name or the host. Start the cluster and remove those of %s",
+            pattern);
+      }
+      aclWrites.put(ResourceAclZnode.path(pattern), ResourceAclZnode.encode(entries.values()));
+    });
   }
 
   private void addFeatures() {

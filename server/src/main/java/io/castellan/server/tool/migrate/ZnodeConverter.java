@@ -83,11 +83,10 @@ final class ZnodeConverter {
     addAcls();
     cluster
         .childData(DelegationTokenZnode.PARENT)
-        .forEach(
-            (id, data) ->
-                records.add(
-                    TokenRecords.record(
-                        DelegationTokenZnode.decode(DelegationTokenZnode.path(id), data.data()))));
+        .forEach((id, data) ->
+            records.add(
+                TokenRecords.record(
+                    DelegationTokenZnode.decode(DelegationTokenZnode.path(id), data.data()))));
     ProducerIdBlockZnode block =
         ProducerIdBlockZnode.decode(cluster.data(ProducerIdBlockZnode.PATH));
     if (block != null) {
@@ -135,16 +134,15 @@ final class ZnodeConverter {
     Map<String, Integer> finalized =
         data == null ? Map.of() : FeatureZnode.decode(data).maxLevels();
     new TreeMap<>(finalized)
-        .forEach(
-            (name, level) -> {
-              Feature feature = Feature.forName(name);
-              if (feature == null || level > feature.defaultLevel(version)) {
-                throw new MigrationException(
-                    "The cluster has %s=%d, which release %s lacks. Choose a later --release-version, or downgrade the feature",
-                    name, level, version.release());
-              }
-              records.add(new FeatureLevelRecord(name, level.shortValue()));
-            });
+        .forEach((name, level) -> {
+          Feature feature = Feature.forName(name);
+          if (feature == null || level > feature.defaultLevel(version)) {
+            throw new MigrationException(
+                "The cluster has %s=%d, which release %s lacks. Choose a later --release-version, or downgrade the feature",
+                name, level, version.release());
+          }
+          records.add(new FeatureLevelRecord(name, level.shortValue()));
+        });
   }
 
   private Set<String> addTopics(String clusterId) {
@@ -160,31 +158,29 @@ final class ZnodeConverter {
     byte[] requests = cluster.data(ReassignmentZnode.PATH);
     Map<TopicPartition, List<Integer>> targets =
         requests == null ? Map.of() : ReassignmentZnode.decode(requests).targets();
-    topics.forEach(
-        (name, znode) -> {
-          TopicAssignment topic = TopicZnode.decode(name, znode.data());
-          Uuid id = requireNonNullElse(topic.topicId(), DerivedIds.topic(clusterId, name));
-          records.add(new TopicRecord(name, id));
-          Map<String, GetData.Response> states =
-              cluster
-                  .znodes()
-                  .readAll(
-                      topic.partitions().keySet().stream()
-                          .map(index -> PartitionStateZnode.path(name, index))
-                          .toList());
-          topic
-              .partitions()
-              .forEach(
-                  (index, assignment) -> {
-                    TopicPartition partition = new TopicPartition(name, index);
-                    List<Integer> target = targets.get(partition);
-                    addPartition(
-                        partition,
-                        id,
-                        target == null ? assignment : assignment.reassignedTo(target),
-                        states.get(PartitionStateZnode.path(name, index)));
-                  });
-        });
+    topics.forEach((name, znode) -> {
+      TopicAssignment topic = TopicZnode.decode(name, znode.data());
+      Uuid id = requireNonNullElse(topic.topicId(), DerivedIds.topic(clusterId, name));
+      records.add(new TopicRecord(name, id));
+      Map<String, GetData.Response> states =
+          cluster
+              .znodes()
+              .readAll(
+                  topic.partitions().keySet().stream()
+                      .map(index -> PartitionStateZnode.path(name, index))
+                      .toList());
+      topic
+          .partitions()
+          .forEach((index, assignment) -> {
+            TopicPartition partition = new TopicPartition(name, index);
+            List<Integer> target = targets.get(partition);
+            addPartition(
+                partition,
+                id,
+                target == null ? assignment : assignment.reassignedTo(target),
+                states.get(PartitionStateZnode.path(name, index)));
+          });
+    });
     return topics.keySet();
   }
 
@@ -231,34 +227,32 @@ final class ZnodeConverter {
   private void addConfigs(Set<String> topics) {
     cluster
         .entityConfigs()
-        .forEach(
-            (path, stored) -> {
-              String name = path.substring(path.indexOf('/') + 1);
-              if (path.startsWith("brokers/")) {
-                addConfig(path, brokerConfig(name, stored));
-              } else if (!path.startsWith("topics/") || topics.contains(name)) {
-                addConfig(path, StoredConfigs.stored(ConfigPaths.parse(path), stored, false));
-              }
-            });
+        .forEach((path, stored) -> {
+          String name = path.substring(path.indexOf('/') + 1);
+          if (path.startsWith("brokers/")) {
+            addConfig(path, brokerConfig(name, stored));
+          } else if (!path.startsWith("topics/") || topics.contains(name)) {
+            addConfig(path, StoredConfigs.stored(ConfigPaths.parse(path), stored, false));
+          }
+        });
   }
 
   private void addConfig(String path, Map<String, String> config) {
-    config.forEach(
-        (key, value) -> {
-          ConfigEntity entity = ConfigPaths.parse(path);
-          if (entity.equals(ConfigEntity.user(ConfigEntity.DEFAULT))
-              && ScramHash.forMechanismName(key) != null) {
-            entity = ConfigEntity.user(LegacyScramCredentials.USER);
-          }
-          try {
-            records.addAll(
-                EntityConfigs.records(entity, Map.of(), Map.of(key, usable(path, key, value))));
-          } catch (IllegalArgumentException e) {
-            notes.accept(
-                "Not carried over: %s of %s, which is not a valid quota or credential"
-                    .formatted(key, path));
-          }
-        });
+    config.forEach((key, value) -> {
+      ConfigEntity entity = ConfigPaths.parse(path);
+      if (entity.equals(ConfigEntity.user(ConfigEntity.DEFAULT))
+          && ScramHash.forMechanismName(key) != null) {
+        entity = ConfigEntity.user(LegacyScramCredentials.USER);
+      }
+      try {
+        records.addAll(
+            EntityConfigs.records(entity, Map.of(), Map.of(key, usable(path, key, value))));
+      } catch (IllegalArgumentException e) {
+        notes.accept(
+            "Not carried over: %s of %s, which is not a valid quota or credential"
+                .formatted(key, path));
+      }
+    });
   }
 
   private String usable(String path, String key, String value) {
@@ -297,13 +291,11 @@ final class ZnodeConverter {
   private void addAcls() {
     cluster
         .acls()
-        .forEach(
-            (pattern, entries) -> {
-              String path = ResourceAclZnode.path(pattern);
-              entries.forEach(
-                  entry ->
-                      records.add(AclRecords.record(DerivedIds.acl(path, entry), pattern, entry)));
-            });
+        .forEach((pattern, entries) -> {
+          String path = ResourceAclZnode.path(pattern);
+          entries.forEach(
+              entry -> records.add(AclRecords.record(DerivedIds.acl(path, entry), pattern, entry)));
+        });
   }
 
   private void noteConsumerOffsets() {

@@ -130,11 +130,10 @@ public final class StorageFormatter {
     int level = Feature.KRAFT_VERSION.maxLevel();
     String listener = node.listeners().names().get(0);
     List<Voter> members = new ArrayList<>();
-    voters.forEach(
-        (voter, id) ->
-            members.add(
-                new Voter(
-                    new ReplicaKey(voter.id(), id), Map.of(listener, voter.address()), 0, level)));
+    voters.forEach((voter, id) ->
+        members.add(
+            new Voter(
+                new ReplicaKey(voter.id(), id), Map.of(listener, voter.address()), 0, level)));
     return new SnapshotFile.Header(0, level, new VoterSet(members));
   }
 

@@ -85,14 +85,13 @@ class AccessRoutesTest {
         List.of("PREFIXED orders- ALLOW WRITE"),
         admin.describeAcls(AclBindingFilter.ANY).values().get().stream()
             .filter(acl -> acl.entry().principal().equals("User:<b>carol"))
-            .map(
-                acl ->
-                    "%s %s %s %s"
-                        .formatted(
-                            acl.pattern().patternType(),
-                            acl.pattern().name(),
-                            acl.entry().permissionType(),
-                            acl.entry().operation()))
+            .map(acl ->
+                "%s %s %s %s"
+                    .formatted(
+                        acl.pattern().patternType(),
+                        acl.pattern().name(),
+                        acl.entry().permissionType(),
+                        acl.entry().operation()))
             .toList());
   }
 

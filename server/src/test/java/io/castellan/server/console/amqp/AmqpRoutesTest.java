@@ -287,13 +287,9 @@ class AmqpRoutesTest {
             "definition",
             Map.of("max-length", "9"));
     send("PUT", "/amqp/admin/policies", policy).expect(200);
-    Await.strictly(
-        () ->
-            admin
-                    .api(url("/amqp/queues/details", MARKUP))
-                    .at("/policyDefinition/max-length")
-                    .asInt()
-                == 9);
+    Await.strictly(() ->
+        admin.api(url("/amqp/queues/details", MARKUP)).at("/policyDefinition/max-length").asInt()
+            == 9);
 
     WebConsoleTestClient browser = logIn(node.client(), "guest", "guest");
     for (String page :

@@ -156,12 +156,11 @@ class BrokerRoutesTest {
     ZooKeeper session = new ZooKeeper(node.zooKeeperConnect(), 30_000, event -> {});
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       new Thread(
-              new FutureTask<>(
-                  () -> {
-                    while (true) {
-                      silent.accept().close();
-                    }
-                  }))
+              new FutureTask<>(() -> {
+                while (true) {
+                  silent.accept().close();
+                }
+              }))
           .start();
       String registration =
 """
@@ -287,11 +286,9 @@ class BrokerRoutesTest {
     console
         .api("PUT", REASSIGNMENTS + "/throttle", Map.of("throttleMibPerSecond", 0.002))
         .expect(200);
-    Await.strictly(
-        () ->
-            "2097"
-                .equals(
-                    config(ConfigResource.Type.BROKER, "1", "leader.replication.throttled.rate")));
+    Await.strictly(() ->
+        "2097"
+            .equals(config(ConfigResource.Type.BROKER, "1", "leader.replication.throttled.rate")));
 
     console.api("DELETE", REASSIGNMENTS, Map.of()).expect(200);
     Await.strictly(() -> replicas("large", 0).equals(List.of(1)));
@@ -409,10 +406,9 @@ class BrokerRoutesTest {
               Map.of("planId", planId, "topic", "resized", "replicationFactor", factor))
           .expect(200);
       Await.strictly(() -> console.get(plan + factor).json().at("/moves/total").asInt(-1) == 0);
-      Await.strictly(
-          () ->
-              replicas("resized", 0).equals(List.of(1, 2).subList(0, factor))
-                  && replicas("resized", 1).equals(List.of(2, 1).subList(0, factor)));
+      Await.strictly(() ->
+          replicas("resized", 0).equals(List.of(1, 2).subList(0, factor))
+              && replicas("resized", 1).equals(List.of(2, 1).subList(0, factor)));
       if (factor == 2) {
         String minIsr = "/topics/resized/configs/min.insync.replicas";
         console.api("PUT", minIsr, Map.of("value", "2")).expect(200);
@@ -428,14 +424,10 @@ class BrokerRoutesTest {
   }
 
   private static void awaitNoThrottle(String topic) throws Exception {
-    Await.strictly(
-        () ->
-            ""
-                .equals(
-                    config(
-                        ConfigResource.Type.TOPIC,
-                        topic,
-                        "leader.replication.throttled.replicas")));
+    Await.strictly(() ->
+        ""
+            .equals(
+                config(ConfigResource.Type.TOPIC, topic, "leader.replication.throttled.replicas")));
     Await.strictly(
         () -> console.get(REASSIGNMENTS).body().contains("and replication is not throttled"));
   }
@@ -444,14 +436,8 @@ class BrokerRoutesTest {
       throws Exception {
     admin.createTopics(List.of(new NewTopic(topic, assignment))).all().get();
     everyBroker.awaitTopic(topic);
-    Await.strictly(
-        () ->
-            console
-                .get("/api/v1/topics/" + topic)
-                .json()
-                .path("health")
-                .asText()
-                .equals("HEALTHY"));
+    Await.strictly(() ->
+        console.get("/api/v1/topics/" + topic).json().path("health").asText().equals("HEALTHY"));
   }
 
   private static List<TopicPartitionInfo> partitions(String topic) throws Exception {

@@ -59,7 +59,8 @@ import org.junit.jupiter.api.io.TempDir;
 class DecodedRecordsTest {
   private static final String AVRO =
       """
-      {"type":"record","name":"Order","fields":[{"name":"id","type":"long"},{"name":"status","type":"string"}]}""";
+      {"type":"record","name":"Order","fields":[{"name":"id","type":"long"},{"name":"status","type":"string"}]}\
+      """;
   private static final String PROTOBUF =
       "syntax = \"proto3\"; message Other {} message Payment { int64 cents = 1; string status = 2; }";
   private static final String JSON_SCHEMA =
@@ -511,11 +512,10 @@ class DecodedRecordsTest {
   }
 
   private static void awaitLeaders(String topic, int partitions) throws Exception {
-    Await.strictly(
-        () -> {
-          JsonNode page = console.api("/topics/" + topic + "/messages");
-          return page.get("warnings").isEmpty() && page.get("partitions").asInt() == partitions;
-        });
+    Await.strictly(() -> {
+      JsonNode page = console.api("/topics/" + topic + "/messages");
+      return page.get("warnings").isEmpty() && page.get("partitions").asInt() == partitions;
+    });
   }
 
   private static void send(String topic, byte[] value) throws Exception {

@@ -53,12 +53,11 @@ class TieredTopicPagesTest {
       }
 
       // Of each partition's four segments, three are uploaded and two stay.
-      Await.strictly(
-          () -> {
-            JsonNode topic = console.api("/topics/t");
-            return topic.findValuesAsText("localStartOffset").equals(List.of("2", "2"))
-                && topic.findValuesAsText("lastUploadedOffset").equals(List.of("2", "2"));
-          });
+      Await.strictly(() -> {
+        JsonNode topic = console.api("/topics/t");
+        return topic.findValuesAsText("localStartOffset").equals(List.of("2", "2"))
+            && topic.findValuesAsText("lastUploadedOffset").equals(List.of("2", "2"));
+      });
       JsonNode topic = console.api("/topics/t");
       assertEquals(2, topic.get("uploadLag").asInt());
       assertEquals(4, topic.get("sizeBytes").asInt() / VALUE.length());
@@ -76,10 +75,9 @@ class TieredTopicPagesTest {
           .api("PUT", "/brokers/1/configs/" + QUOTA, Map.of("value", "" + Long.MAX_VALUE))
           .expect(200);
       Await.strictly(() -> offsets(console, FIRST + 1).equals(List.of("0")));
-      Await.strictly(
-          () ->
-              offsets(console, "/topics/t/messages?time=2500&limit=1&partition=1")
-                  .equals(List.of("1")));
+      Await.strictly(() ->
+          offsets(console, "/topics/t/messages?time=2500&limit=1&partition=1")
+              .equals(List.of("1")));
 
       Path moved = Files.move(store, dir.resolve("moved"));
       Files.createFile(store);

@@ -52,12 +52,8 @@ class FourLetterWordWebPagesTest {
         assertEquals(
             List.of(session),
             console.api("/zookeeper/watches?search=/lock").findValuesAsText("session"));
-        Await.strictly(
-            () ->
-                console
-                    .api("/zookeeper/ephemerals")
-                    .findValuesAsText("path")
-                    .equals(List.of("/lock")));
+        Await.strictly(() ->
+            console.api("/zookeeper/ephemerals").findValuesAsText("path").equals(List.of("/lock")));
         for (String page : List.of("sessions", "watches", "ephemerals")) {
           console.get("/zookeeper/" + page).expect(200).expectText(session);
         }

@@ -72,14 +72,13 @@ public final class AllFeaturesNode implements AutoCloseable {
               .configs(Map.of("remote.storage.enable", "true", "local.retention.ms", "1"));
       admin.createTopics(List.of(topic)).all().get();
       producer.send(new ProducerRecord<>(partition.topic(), "value")).get();
-      Await.strictly(
-          () ->
-              admin
-                      .listOffsets(Map.of(partition, OffsetSpec.earliestLocal()))
-                      .partitionResult(partition)
-                      .get()
-                      .offset()
-                  > 0);
+      Await.strictly(() ->
+          admin
+                  .listOffsets(Map.of(partition, OffsetSpec.earliestLocal()))
+                  .partitionResult(partition)
+                  .get()
+                  .offset()
+              > 0);
       consumer.assign(List.of(partition));
       consumer.seek(partition, 0);
       assertEquals(1, consumer.poll(Duration.ofSeconds(60)).count());

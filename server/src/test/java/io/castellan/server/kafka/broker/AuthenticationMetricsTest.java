@@ -111,10 +111,8 @@ class AuthenticationMetricsTest {
   private static double count(SingleBrokerTestCluster cluster, String metric) {
     String name = "kafka_server_socket_server_metrics_" + metric;
     return PrometheusSample.scrape(List.of(cluster.brokerMetrics())).stream()
-        .filter(
-            sample ->
-                sample.name().equals(name)
-                    && "SASL_PLAINTEXT".equals(sample.labels().get("listener")))
+        .filter(sample ->
+            sample.name().equals(name) && "SASL_PLAINTEXT".equals(sample.labels().get("listener")))
         .mapToDouble(PrometheusSample::value)
         .sum();
   }

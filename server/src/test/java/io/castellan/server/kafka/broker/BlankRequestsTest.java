@@ -82,15 +82,14 @@ class BlankRequestsTest {
     try (RawKafkaClient client = connect(superUserPort)) {
       for (byte type = 0; type < 3; type++) {
         var find = new FindCoordinator.Request("", type, List.of("group:" + new Uuid(1, 1) + ":0"));
-        Await.strictly(
-            () ->
-                client
-                        .sendAndReceive(
-                            FindCoordinator.Response.class, ApiKey.FIND_COORDINATOR, 6, find)
-                        .coordinators()
-                        .get(0)
-                        .errorCode()
-                    == 0);
+        Await.strictly(() ->
+            client
+                    .sendAndReceive(
+                        FindCoordinator.Response.class, ApiKey.FIND_COORDINATOR, 6, find)
+                    .coordinators()
+                    .get(0)
+                    .errorCode()
+                == 0);
       }
     }
   }
@@ -217,17 +216,16 @@ class BlankRequestsTest {
   /** Creates the topic, unless an earlier test has left it. */
   private Uuid topicId() throws Exception {
     String name = SampleKafkaRequests.TOPIC;
-    Await.strictly(
-        () -> {
-          admin
-              .createTopics(List.of(new NewTopic(name, 1, (short) 1)))
-              .all()
-              .toCompletionStage()
-              .exceptionally(exists -> null)
-              .toCompletableFuture()
-              .get();
-          return admin.listTopics().names().get().contains(name);
-        });
+    Await.strictly(() -> {
+      admin
+          .createTopics(List.of(new NewTopic(name, 1, (short) 1)))
+          .all()
+          .toCompletionStage()
+          .exceptionally(exists -> null)
+          .toCompletableFuture()
+          .get();
+      return admin.listTopics().names().get().contains(name);
+    });
     var id =
         admin
             .describeTopics(List.of(name))

@@ -150,10 +150,9 @@ class BrokerTrafficMetricsTest {
     createTopic("idle", Map.of());
     String purgatory = "kafka_server_delayedoperationpurgatory_purgatorysize";
     try (KafkaConsumer<byte[], byte[]> consumer = consumerAt("idle", 0)) {
-      Await.strictly(
-          () ->
-              consumer.poll(Duration.ofMillis(20)).isEmpty()
-                  && sum(purgatory, "delayedOperation", "Fetch") == 1);
+      Await.strictly(() ->
+          consumer.poll(Duration.ofMillis(20)).isEmpty()
+              && sum(purgatory, "delayedOperation", "Fetch") == 1);
     }
     Await.strictly(() -> sum(purgatory, "delayedOperation", "Fetch") == 0);
   }
@@ -169,11 +168,10 @@ class BrokerTrafficMetricsTest {
       send("compacted", new byte[1], 400_000);
     }
     assertTrue(sum(flushes) >= flushesBefore + 5);
-    Await.strictly(
-        () -> {
-          double retainedPercent = sum("kafka_log_logcleaner_cleaner_recopy_percent");
-          return retainedPercent > 0 && retainedPercent < 100;
-        });
+    Await.strictly(() -> {
+      double retainedPercent = sum("kafka_log_logcleaner_cleaner_recopy_percent");
+      return retainedPercent > 0 && retainedPercent < 100;
+    });
     if (SingleBrokerTestCluster.usesZooKeeper()) {
       assertTrue(
           sum("kafka_server_zookeeperclientmetrics_zookeeperrequestlatencyms", "quantile", "0.99")
@@ -224,9 +222,8 @@ class BrokerTrafficMetricsTest {
   private double sum(String name, String... labels) {
     return samples().stream()
         .filter(sample -> sample.name().equals(name))
-        .filter(
-            sample ->
-                Collections.indexOfSubList(sample.labels().namesAndValues(), List.of(labels)) >= 0)
+        .filter(sample ->
+            Collections.indexOfSubList(sample.labels().namesAndValues(), List.of(labels)) >= 0)
         .map(PrometheusSample::value)
         .reduce(Double::sum)
         .orElseThrow(() -> new AssertionError("no series " + name + List.of(labels)));

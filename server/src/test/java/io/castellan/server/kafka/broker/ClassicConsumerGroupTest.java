@@ -82,11 +82,10 @@ class ClassicConsumerGroupTest {
       member.readUntil(14);
       AtomicReference<Map<TopicPartition, OffsetAndMetadata>> committed = new AtomicReference<>();
       AtomicReference<Exception> failed = new AtomicReference<>();
-      member.consumer.commitAsync(
-          (offsets, error) -> {
-            committed.set(offsets);
-            failed.set(error);
-          });
+      member.consumer.commitAsync((offsets, error) -> {
+        committed.set(offsets);
+        failed.set(error);
+      });
       pollUntil(() -> committed.get() != null, member);
       assertEquals(null, failed.get());
     }
@@ -243,12 +242,11 @@ class ClassicConsumerGroupTest {
       assertEquals(3, member.readUntil(3).size());
       assertInstanceOf(
           GroupSubscribedToTopicException.class,
-          failureOf(
-              () ->
-                  admin
-                      .deleteConsumerGroupOffsets("altered", Set.of(second))
-                      .partitionResult(second)
-                      .get()));
+          failureOf(() ->
+              admin
+                  .deleteConsumerGroupOffsets("altered", Set.of(second))
+                  .partitionResult(second)
+                  .get()));
       assertInstanceOf(
           GroupNotEmptyException.class,
           failureOf(() -> admin.deleteConsumerGroups(List.of("altered")).all().get()));

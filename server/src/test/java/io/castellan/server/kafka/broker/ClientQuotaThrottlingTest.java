@@ -146,13 +146,12 @@ class ClientQuotaThrottlingTest {
             settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       member.subscribe(List.of("t"));
       List<Optional<Short>> deliveries = new ArrayList<>();
-      Await.strictly(
-          () -> {
-            member
-                .poll(Duration.ofMillis(100))
-                .forEach(record -> deliveries.add(record.deliveryCount()));
-            return deliveries.size() >= RECORDS;
-          });
+      Await.strictly(() -> {
+        member
+            .poll(Duration.ofMillis(100))
+            .forEach(record -> deliveries.add(record.deliveryCount()));
+        return deliveries.size() >= RECORDS;
+      });
       assertEquals(Collections.nCopies(RECORDS, Optional.of((short) 1)), deliveries);
       assertTrue(maxThrottleTime(member.metrics(), "fetch-throttle-time-max") > 0);
     }

@@ -102,18 +102,16 @@ class ConsumerLagToolTest {
               },
               "watch");
       watch.start();
-      Await.eventually(
-          () ->
-              assertTrue(
-                  output.toString(StandardCharsets.UTF_8).matches("(?s).*slow +t +8\\s.*"),
-                  output::toString));
+      Await.eventually(() ->
+          assertTrue(
+              output.toString(StandardCharsets.UTF_8).matches("(?s).*slow +t +8\\s.*"),
+              output::toString));
       broker.restart();
       output.reset();
-      Await.eventually(
-          () ->
-              assertTrue(
-                  output.toString(StandardCharsets.UTF_8).matches("(?s).*slow +t +8\\s.*"),
-                  output::toString));
+      Await.eventually(() ->
+          assertTrue(
+              output.toString(StandardCharsets.UTF_8).matches("(?s).*slow +t +8\\s.*"),
+              output::toString));
       assertTrue(watch.isAlive());
       watch.interrupt();
       watch.join();

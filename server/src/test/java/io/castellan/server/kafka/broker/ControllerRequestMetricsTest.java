@@ -131,10 +131,8 @@ class ControllerRequestMetricsTest {
         Await.strictly(() -> value(monitoring, "LatestSnapshotGeneratedBytes") > 0);
         // The age starts again with each snapshot.
         Await.strictly(() -> value(monitoring, "LatestSnapshotGeneratedAgeMs") > 100);
-        Await.strictly(
-            () ->
-                value(monitoring, "LatestSnapshotGeneratedAgeMs")
-                    < System.currentTimeMillis() - nowMs);
+        Await.strictly(() ->
+            value(monitoring, "LatestSnapshotGeneratedAgeMs") < System.currentTimeMillis() - nowMs);
         for (String name : List.of("start-time-ms", "StartTimeMs")) {
           long startedMs = value(broker.metrics(), name);
           assertTrue(startMs <= startedMs && startedMs <= nowMs, name);

@@ -248,11 +248,10 @@ class CruiseControlReporterTest {
         KafkaConsumer<byte[], byte[]> consumer = consumer(broker, 1)) {
       broker.logCluster().createTopic(TOPIC, 1, 1, Map.of()).join();
       var unused = broker.brokerMetrics().read().join();
-      Await.strictly(
-          () -> {
-            consumer.poll(Duration.ofMillis(50));
-            return fetchTimes(broker, "RemoteTimeMs").count() > 1;
-          });
+      Await.strictly(() -> {
+        consumer.poll(Duration.ofMillis(50));
+        return fetchTimes(broker, "RemoteTimeMs").count() > 1;
+      });
       assertTrue(fetchTimes(broker, "RemoteTimeMs").max() > 50_000);
       assertTrue(fetchTimes(broker, "LocalTimeMs").min() < 50_000);
     }
@@ -309,13 +308,12 @@ class CruiseControlReporterTest {
                 .limit(Math.max(0, samples.size() - 2))
                 .filter(condition)
                 .findFirst();
-    Await.strictly(
-        () -> {
-          for (var record : consumer.poll(Duration.ofMillis(50))) {
-            decode(record, consumer.assignment().size());
-          }
-          return found.get().isPresent();
-        });
+    Await.strictly(() -> {
+      for (var record : consumer.poll(Duration.ofMillis(50))) {
+        decode(record, consumer.assignment().size());
+      }
+      return found.get().isPresent();
+    });
     return found.get().orElseThrow();
   }
 

@@ -80,14 +80,13 @@ class DuplicateRequestEntriesTest {
   void fetchUsesLastEntryOfDuplicatePartition(int times) throws IOException {
     List<Fetch.Request.Topic> topics =
         IntStream.range(0, times)
-            .mapToObj(
-                i ->
-                    new Fetch.Request.Topic(
-                        "t",
-                        Uuid.ZERO,
-                        List.of(
-                            new Fetch.Request.Partition(
-                                0, -1, times - 1 - i, -1, -1, 1000, Uuid.ZERO, Long.MAX_VALUE))))
+            .mapToObj(i ->
+                new Fetch.Request.Topic(
+                    "t",
+                    Uuid.ZERO,
+                    List.of(
+                        new Fetch.Request.Partition(
+                            0, -1, times - 1 - i, -1, -1, 1000, Uuid.ZERO, Long.MAX_VALUE))))
             .toList();
     Fetch.Request request =
         new Fetch.Request(

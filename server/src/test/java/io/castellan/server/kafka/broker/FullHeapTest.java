@@ -158,11 +158,10 @@ class FullHeapTest {
             new StringSerializer(),
             new StringSerializer())) {
       long refusals = BUDGET.refusals(StateKind.TOPICS);
-      Await.strictly(
-          () -> {
-            assertThrows(KafkaException.class, () -> producer.partitionsFor("automatic"));
-            return BUDGET.refusals(StateKind.TOPICS) > refusals;
-          });
+      Await.strictly(() -> {
+        assertThrows(KafkaException.class, () -> producer.partitionsFor("automatic"));
+        return BUDGET.refusals(StateKind.TOPICS) > refusals;
+      });
     }
     assertEquals(null, zk.exists("/brokers/topics/automatic", false));
     try (KafkaProducer<String, String> producer = producer("internal")) {
@@ -189,9 +188,8 @@ class FullHeapTest {
             GroupMaxSizeReachedException.class, () -> consumer.poll(Duration.ofSeconds(60)));
       }
       try (KafkaConsumer<String, String> consumer = consumer("old", protocol)) {
-        Await.strictly(
-            () ->
-                consumer.poll(Duration.ofMillis(50)).isEmpty() && !consumer.assignment().isEmpty());
+        Await.strictly(() ->
+            consumer.poll(Duration.ofMillis(50)).isEmpty() && !consumer.assignment().isEmpty());
       }
     }
     assertEquals(refusedJoins(), modernJoins("flood"));

@@ -112,9 +112,9 @@ class KafkaExposureTest {
     keys.put("zookeeper.set.acl", "true");
     String logins =
         """
-     Server { %1$s required user_broker="secret"; };
-     Client { %1$s required username="broker" password="secret"; };
-     """
+        Server { %1$s required user_broker="secret"; };
+        Client { %1$s required username="broker" password="secret"; };
+        """
             .formatted("org.apache.zookeeper.server.auth.DigestLoginModule");
     String file = Files.writeString(dir.resolve("jaas.conf"), logins).toString();
     System.setProperty(JAAS, file);

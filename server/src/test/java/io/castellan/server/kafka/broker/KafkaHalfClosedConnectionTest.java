@@ -192,16 +192,15 @@ class KafkaHalfClosedConnectionTest {
 
   private static Uuid create(String topic) throws Exception {
     var id = admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).topicId(topic).get();
-    Await.strictly(
-        () ->
-            openClient
-                    .sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 12, fetch(topic, 0, 0))
-                    .responses()
-                    .get(0)
-                    .partitions()
-                    .get(0)
-                    .errorCode()
-                == 0);
+    Await.strictly(() ->
+        openClient
+                .sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 12, fetch(topic, 0, 0))
+                .responses()
+                .get(0)
+                .partitions()
+                .get(0)
+                .errorCode()
+            == 0);
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 

@@ -141,20 +141,18 @@ class KafkaRequestLimitsTest {
             InetAddress.getLoopbackAddress(),
             Integer.parseInt(Files.readString(dir.resolve("address")).split(":", 2)[1]));
     samples = new SampleKafkaRequests(create(TOPIC, 2).topicId());
-    Await.strictly(
-        () -> {
-          sendAndReceive(
-              ApiKey.FIND_COORDINATOR,
-              0,
-              new FindCoordinator.Request(SampleKafkaRequests.GROUP, (byte) 0, List.of()));
-          return sendAndReceive(
-                      ApiKey.OFFSET_FETCH,
-                      5,
-                      new OffsetFetch.Request(
-                          SampleKafkaRequests.GROUP, List.of(), List.of(), false))
-                  instanceof OffsetFetch.Response offsets
-              && offsets.errorCode() == 0;
-        });
+    Await.strictly(() -> {
+      sendAndReceive(
+          ApiKey.FIND_COORDINATOR,
+          0,
+          new FindCoordinator.Request(SampleKafkaRequests.GROUP, (byte) 0, List.of()));
+      return sendAndReceive(
+                  ApiKey.OFFSET_FETCH,
+                  5,
+                  new OffsetFetch.Request(SampleKafkaRequests.GROUP, List.of(), List.of(), false))
+              instanceof OffsetFetch.Response offsets
+          && offsets.errorCode() == 0;
+    });
   }
 
   @AfterAll
@@ -221,11 +219,10 @@ class KafkaRequestLimitsTest {
     assertEquals(
         List.of(),
         Files.readAllLines(log).stream()
-            .filter(
-                line ->
-                    line.matches(
-                        ".*(Unexpected error while handling|error in the request handler|Failed to"
-                            + " encode the response|cannot be written|OutOfMemoryError).*"))
+            .filter(line ->
+                line.matches(
+                    ".*(Unexpected error while handling|error in the request handler|Failed to"
+                        + " encode the response|cannot be written|OutOfMemoryError).*"))
             .toList());
   }
 

@@ -127,11 +127,10 @@ class KraftBrokerTest {
         .close();
 
     try (KafkaBroker broker =
-        start(
-            image ->
-                seen(BrokerHeartbeat.Request.class).isEmpty()
-                    ? image.with(List.of(requireNonNull(former.get())), image.offset())
-                    : image)) {
+        start(image ->
+            seen(BrokerHeartbeat.Request.class).isEmpty()
+                ? image.with(List.of(requireNonNull(former.get())), image.offset())
+                : image)) {
       assertTrue(broker.lifecycle().isConnected());
     }
   }

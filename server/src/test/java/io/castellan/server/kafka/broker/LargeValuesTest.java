@@ -493,22 +493,20 @@ class LargeValuesTest {
     for (byte type = 0; type < 3; type++) {
       var find =
           new FindCoordinator.Request("", type, List.of("group:" + samples.topicId() + ":0"));
-      Await.strictly(
-          () ->
-              call(FindCoordinator.Response.class, ApiKey.FIND_COORDINATOR, find)
-                      .coordinators()
-                      .get(0)
-                      .errorCode()
-                  == 0);
+      Await.strictly(() ->
+          call(FindCoordinator.Response.class, ApiKey.FIND_COORDINATOR, find)
+                  .coordinators()
+                  .get(0)
+                  .errorCode()
+              == 0);
     }
-    Await.strictly(
-        () ->
-            call(
-                        ListGroups.Response.class,
-                        ApiKey.LIST_GROUPS,
-                        new ListGroups.Request(List.of(), List.of()))
-                    .errorCode()
-                == 0);
+    Await.strictly(() ->
+        call(
+                    ListGroups.Response.class,
+                    ApiKey.LIST_GROUPS,
+                    new ListGroups.Request(List.of(), List.of()))
+                .errorCode()
+            == 0);
   }
 
   private void connect() throws IOException {

@@ -114,14 +114,12 @@ class LostMarkerTest {
       transact(producer, "committed", true);
       producer.beginTransaction();
       send(producer, "first");
-      cluster.restartAsIfKilled(
-          logDir -> {
-            // Compaction leaves the commit's last record, and does not touch the active segment.
-            Path file =
-                SegmentFiles.path(logDir.resolve("__transaction_state-0"), 0, SegmentFiles.LOG);
-            byte[] bytes = Files.readAllBytes(file);
-            Files.write(file, Arrays.copyOfRange(bytes, positionOf(bytes, 3), bytes.length));
-          });
+      cluster.restartAsIfKilled(logDir -> {
+        // Compaction leaves the commit's last record, and does not touch the active segment.
+        Path file = SegmentFiles.path(logDir.resolve("__transaction_state-0"), 0, SegmentFiles.LOG);
+        byte[] bytes = Files.readAllBytes(file);
+        Files.write(file, Arrays.copyOfRange(bytes, positionOf(bytes, 3), bytes.length));
+      });
       send(producer, "second");
       producer.abortTransaction();
       transact(producer, "after", true);
@@ -138,11 +136,10 @@ class LostMarkerTest {
         transact(producer, "aborted", false);
         read(cluster.bootstrap(), 2);
       }
-      cluster.restartAsIfKilled(
-          logDir -> {
-            keepBatches(logDir.resolve("t-0"), 1);
-            keepBatches(logDir.resolve("__transaction_state-0"), coordinatorBatches);
-          });
+      cluster.restartAsIfKilled(logDir -> {
+        keepBatches(logDir.resolve("t-0"), 1);
+        keepBatches(logDir.resolve("__transaction_state-0"), coordinatorBatches);
+      });
       assertEquals(List.of(), read(cluster.bootstrap(), 2));
       try (KafkaProducer<String, String> next = producer(cluster.bootstrap())) {
         transact(next, "after", true);
@@ -249,11 +246,10 @@ class LostMarkerTest {
     try (KafkaConsumer<String, String> consumer = consumer(bootstrap)) {
       consumer.assign(List.of(PARTITION));
       consumer.seek(PARTITION, 0);
-      Await.strictly(
-          () -> {
-            consumer.poll(Duration.ofMillis(20)).forEach(record -> values.add(record.value()));
-            return consumer.position(PARTITION) >= endOffset;
-          });
+      Await.strictly(() -> {
+        consumer.poll(Duration.ofMillis(20)).forEach(record -> values.add(record.value()));
+        return consumer.position(PARTITION) >= endOffset;
+      });
     }
     return values;
   }

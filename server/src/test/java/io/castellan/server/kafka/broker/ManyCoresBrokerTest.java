@@ -77,9 +77,8 @@ class ManyCoresBrokerTest {
         }
         List<Double> connections =
             PrometheusSample.scrape(List.of(cluster.brokerMetrics())).stream()
-                .filter(
-                    sample ->
-                        sample.name().equals("kafka_server_socket_server_metrics_connection_count"))
+                .filter(sample ->
+                    sample.name().equals("kafka_server_socket_server_metrics_connection_count"))
                 .map(sample -> sample.value())
                 .toList();
         assertEquals(Collections.nCopies(EVENT_LOOPS, 2.0), connections);
@@ -100,9 +99,8 @@ class ManyCoresBrokerTest {
 
   private static long countThreads(String prefixPattern, Set<Thread> excluded) {
     return Thread.getAllStackTraces().keySet().stream()
-        .filter(
-            thread ->
-                !excluded.contains(thread) && thread.getName().matches(prefixPattern + "\\d+"))
+        .filter(thread ->
+            !excluded.contains(thread) && thread.getName().matches(prefixPattern + "\\d+"))
         .count();
   }
 }

@@ -113,13 +113,11 @@ class MetricNamesTest {
     try (SingleBrokerTestCluster tiered =
         new SingleBrokerTestCluster(dir, TieredStorageTest.config(dir))) {
       tiered.logCluster().createTopic("t", 1, 1, Map.of("remote.storage.enable", "true")).join();
-      Await.strictly(
-          () ->
-              tiered.brokerMetrics().read().join().families().stream()
-                  .anyMatch(
-                      family ->
-                          family.descriptor().name().equals("RetentionSizeInPercent")
-                              && !family.samples().isEmpty()));
+      Await.strictly(() ->
+          tiered.brokerMetrics().read().join().families().stream()
+              .anyMatch(family ->
+                  family.descriptor().name().equals("RetentionSizeInPercent")
+                      && !family.samples().isEmpty()));
       return tiered.brokerMetrics().read().join();
     }
   }
@@ -136,26 +134,24 @@ class MetricNamesTest {
     scrape()
         .lines()
         .filter(line -> !line.startsWith("#"))
-        .forEach(
-            line -> {
-              StringBuilder series = new StringBuilder(line.split("[{ ]", 2)[0]);
-              for (Matcher label = LABEL.matcher(line); label.find(); ) {
-                series.append(' ').append(label.group(1));
-                series.append(label.group(1).equals("quantile") ? "=" + label.group(2) : "");
-              }
-              missing.remove(series.toString());
-            });
+        .forEach(line -> {
+          StringBuilder series = new StringBuilder(line.split("[{ ]", 2)[0]);
+          for (Matcher label = LABEL.matcher(line); label.find(); ) {
+            series.append(' ').append(label.group(1));
+            series.append(label.group(1).equals("quantile") ? "=" + label.group(2) : "");
+          }
+          missing.remove(series.toString());
+        });
     assertEquals(Set.of(), missing);
   }
 
   @Test
   void everyReleasedMBeanAttributeKeepsItsNameAndType() throws Exception {
     List<String> missing = new ArrayList<>(lines("released-mbeans.txt"));
-    Await.eventually(
-        () -> {
-          missing.removeIf(this::isRegistered);
-          assertEquals(List.of(), missing);
-        });
+    Await.eventually(() -> {
+      missing.removeIf(this::isRegistered);
+      assertEquals(List.of(), missing);
+    });
   }
 
   @Test
@@ -163,11 +159,10 @@ class MetricNamesTest {
     List<String> missing = new ArrayList<>(lines("template-metrics.txt"));
     String text = scrape() + PrometheusExposition.format(kraftMetrics, false).text();
     text.lines().forEach(line -> missing.remove(line.split("[{ ]", 2)[0]));
-    Await.eventually(
-        () -> {
-          missing.removeIf(line -> line.contains(":") && isRegistered(line));
-          assertEquals(List.of(), missing);
-        });
+    Await.eventually(() -> {
+      missing.removeIf(line -> line.contains(":") && isRegistered(line));
+      assertEquals(List.of(), missing);
+    });
   }
 
   @Test

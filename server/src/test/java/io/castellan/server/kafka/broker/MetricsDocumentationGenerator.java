@@ -65,9 +65,8 @@ final class MetricsDocumentationGenerator {
     Pattern.compile("# HELP (" + prefix + "\\w+) (.*)\n# TYPE \\1 (\\w+)")
         .matcher(scrape)
         .results()
-        .map(
-            family ->
-                "| `%s` | %s | %s |\n".formatted(family.group(1), family.group(3), family.group(2)))
+        .map(family ->
+            "| `%s` | %s | %s |\n".formatted(family.group(1), family.group(3), family.group(2)))
         .sorted()
         .forEach(page::append);
   }
@@ -88,12 +87,11 @@ final class MetricsDocumentationGenerator {
             .add(row(family));
       }
     }
-    rowsByMBeanType.forEach(
-        (title, rows) -> {
-          page.append("\n### ").append(title).append("\n\n");
-          page.append("| JMX | Prometheus | Type | Labels | Meaning |\n|---|---|---|---|---|\n");
-          rows.forEach(page::append);
-        });
+    rowsByMBeanType.forEach((title, rows) -> {
+      page.append("\n### ").append(title).append("\n\n");
+      page.append("| JMX | Prometheus | Type | Labels | Meaning |\n|---|---|---|---|---|\n");
+      rows.forEach(page::append);
+    });
   }
 
   private static String row(MetricsSnapshot.Family family) {
@@ -133,9 +131,8 @@ final class MetricsDocumentationGenerator {
           .computeIfAbsent(family.type(), type -> new ArrayList<>())
           .add(code(family.name()) + (alias == null ? "" : " (also " + code(alias) + ")"));
     }
-    names.forEach(
-        (type, list) ->
-            page.append("| %s | %s |\n".formatted(typeName(type), String.join(", ", list))));
+    names.forEach((type, list) ->
+        page.append("| %s | %s |\n".formatted(typeName(type), String.join(", ", list))));
   }
 
   private static String typeName(MetricType type) {

@@ -214,10 +214,9 @@ class OperationsMetricsTest {
       producer.send(new ProducerRecord<>("grouped", "value")).get();
       Await.strictly(() -> value("ProducerIdCount") == producers + 1);
       consumer.subscribe(List.of("grouped"));
-      Await.strictly(
-          () ->
-              consumer.poll(Duration.ofMillis(20)).isEmpty()
-                  && value("consumer-group-count", "state", "Stable") == 1);
+      Await.strictly(() ->
+          consumer.poll(Duration.ofMillis(20)).isEmpty()
+              && value("consumer-group-count", "state", "Stable") == 1);
       assertEquals(1, value("group-count", "protocol", "consumer"));
       assertEquals(0, value("group-count", "protocol", "classic"));
       assertTrue(value("consumer-group-rebalance-count") >= 1);
@@ -257,16 +256,12 @@ class OperationsMetricsTest {
         new StreamsGroupHeartbeat.Request(
             group, "member", 0, 0, null, null, 60_000, topology, List.of(), List.of(), List.of(),
             "process", null, List.of(), null, null, false);
-    Await.strictly(
-        () ->
-            client
-                    .sendAndReceive(
-                        StreamsGroupHeartbeat.Response.class,
-                        ApiKey.STREAMS_GROUP_HEARTBEAT,
-                        0,
-                        join)
-                    .errorCode()
-                == 0);
+    Await.strictly(() ->
+        client
+                .sendAndReceive(
+                    StreamsGroupHeartbeat.Response.class, ApiKey.STREAMS_GROUP_HEARTBEAT, 0, join)
+                .errorCode()
+            == 0);
   }
 
   @Test
@@ -290,11 +285,10 @@ class OperationsMetricsTest {
         new KafkaShareConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
       member.subscribe(List.of("shared"));
       List<ConsumerRecord<String, String>> records = new ArrayList<>();
-      Await.strictly(
-          () -> {
-            member.poll(Duration.ofMillis(50)).forEach(records::add);
-            return !records.isEmpty();
-          });
+      Await.strictly(() -> {
+        member.poll(Duration.ofMillis(50)).forEach(records::add);
+        return !records.isEmpty();
+      });
       assertEquals(3, value("InFlightMessageCount", "group", "s", "topic", "shared"));
       assertEquals(1, value("InFlightBatchCount", "group", "s"));
       assertEquals(1, value("ShareSessionsCount"));
@@ -313,10 +307,9 @@ class OperationsMetricsTest {
       assertEquals(1, value("RecordAcknowledgementsPerSec", "ackType", "Reject"));
       assertEquals(1, value("TotalShareAcknowledgementRequestsPerSec", "topic", "shared"));
       assertEquals(0, value("InFlightMessageCount", "group", "s"));
-      Await.strictly(
-          () ->
-              member.poll(Duration.ofMillis(50)).isEmpty()
-                  && value("DelayedShareFetchMetrics ExpiresPerSec") > expired);
+      Await.strictly(() ->
+          member.poll(Duration.ofMillis(50)).isEmpty()
+              && value("DelayedShareFetchMetrics ExpiresPerSec") > expired);
     }
     assertEquals(1, value("share-coordinator-metrics num-partitions", "state", "active"));
     assertEquals(0, value("last-pruned-offset", "partition", "0"));
@@ -378,11 +371,10 @@ class OperationsMetricsTest {
                 "enable.idempotence", "false"),
             new StringSerializer(),
             new StringSerializer())) {
-      Await.strictly(
-          () -> {
-            producer.send(new ProducerRecord<>("throttled", "x".repeat(20_000))).get();
-            return histogram("ThrottleTimeMs", "request", "Produce").max() > 1_000_000;
-          });
+      Await.strictly(() -> {
+        producer.send(new ProducerRecord<>("throttled", "x".repeat(20_000))).get();
+        return histogram("ThrottleTimeMs", "request", "Produce").max() > 1_000_000;
+      });
     }
   }
 
@@ -412,17 +404,16 @@ class OperationsMetricsTest {
     }
     Await.strictly(() -> admin.describeCluster().nodes().get().size() == 1);
     var unused = admin.deleteTopics(List.of("moved"));
-    Await.eventually(
-        () ->
-            assertEquals(
-                List.of(1L, 1L, 1L, 1L),
-                Stream.of(
-                        "TopicsToDeleteCount",
-                        "ReplicasToDeleteCount",
-                        "TopicsIneligibleToDeleteCount",
-                        "ReplicasIneligibleToDeleteCount")
-                    .map(this::value)
-                    .toList()));
+    Await.eventually(() ->
+        assertEquals(
+            List.of(1L, 1L, 1L, 1L),
+            Stream.of(
+                    "TopicsToDeleteCount",
+                    "ReplicasToDeleteCount",
+                    "TopicsIneligibleToDeleteCount",
+                    "ReplicasIneligibleToDeleteCount")
+                .map(this::value)
+                .toList()));
   }
 
   private void createTopic(String name, Map<String, String> configs) throws Exception {
@@ -481,14 +472,12 @@ class OperationsMetricsTest {
   /** Returns the first series with these labels. The MBean's type may precede the JMX name. */
   static Object read(ServerMetricsReader metrics, String name, String... labels) {
     return metrics.read().join().families().stream()
-        .filter(
-            family ->
-                family.name().equals(name)
-                    || (family.descriptor().mbeanType() + " " + family.name()).endsWith("=" + name))
+        .filter(family ->
+            family.name().equals(name)
+                || (family.descriptor().mbeanType() + " " + family.name()).endsWith("=" + name))
         .flatMap(family -> family.samples().stream())
-        .filter(
-            sample ->
-                Collections.indexOfSubList(sample.labels().namesAndValues(), List.of(labels)) >= 0)
+        .filter(sample ->
+            Collections.indexOfSubList(sample.labels().namesAndValues(), List.of(labels)) >= 0)
         .findFirst()
         .orElseThrow(() -> new AssertionError("no series " + name + List.of(labels)))
         .value();

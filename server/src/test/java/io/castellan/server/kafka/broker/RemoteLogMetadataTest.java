@@ -158,13 +158,12 @@ class RemoteLogMetadataTest {
     done(cluster.logCluster().configure(TOPIC, Map.of("max.message.bytes", "1")));
     // The log takes its config from the metadata a moment later.
     List<CompletableFuture<Void>> writes = new ArrayList<>();
-    Await.strictly(
-        () -> {
-          if (writes.stream().allMatch(CompletableFuture::isDone)) {
-            writes.add(metadata.add(segment(0)));
-          }
-          return String.valueOf(metadata.problem()).contains("MESSAGE_TOO_LARGE");
-        });
+    Await.strictly(() -> {
+      if (writes.stream().allMatch(CompletableFuture::isDone)) {
+        writes.add(metadata.add(segment(0)));
+      }
+      return String.valueOf(metadata.problem()).contains("MESSAGE_TOO_LARGE");
+    });
 
     done(cluster.logCluster().configure(TOPIC, Map.of("max.message.bytes", "")));
     done(writes.get(writes.size() - 1));
@@ -204,13 +203,11 @@ class RemoteLogMetadataTest {
     long size = Files.size(firstSegment(cluster.logDir()));
     done(metadata.add(segment(10)));
 
-    cluster.restartAsIfKilled(
-        logDir -> {
-          try (FileChannel file =
-              FileChannel.open(firstSegment(logDir), StandardOpenOption.WRITE)) {
-            file.truncate(size);
-          }
-        });
+    cluster.restartAsIfKilled(logDir -> {
+      try (FileChannel file = FileChannel.open(firstSegment(logDir), StandardOpenOption.WRITE)) {
+        file.truncate(size);
+      }
+    });
 
     // This record gets the offset of the lost one.
     done(metadata.add(segment(20)));

@@ -55,10 +55,9 @@ final class RequestEnlarger {
       struct
           .schema()
           .fields()
-          .forEach(
-              field ->
-                  values[field.index()] =
-                      field.present() ? sampleOf(field.type()) : field.defaultValue());
+          .forEach(field ->
+              values[field.index()] =
+                  field.present() ? sampleOf(field.type()) : field.defaultValue());
       return construct(struct.schema().type(), values);
     }
     return switch ((FieldType.Scalar) type) {
@@ -106,25 +105,23 @@ final class RequestEnlarger {
           case BYTES -> List.of(Bytes.wrap(new byte[1000 * FACTOR]));
         };
     return values.stream()
-        .map(
-            large ->
-                new Variant(
-                    large instanceof String text
-                        ? " of length " + text.length()
-                        : "=%.24s".formatted(large),
-                    large));
+        .map(large ->
+            new Variant(
+                large instanceof String text
+                    ? " of length " + text.length()
+                    : "=%.24s".formatted(large),
+                large));
   }
 
   private Stream<Variant> variants(Record struct, FieldSchema field) {
     return variants(field.type(), components(struct)[field.index()])
-        .map(
-            variant -> {
-              @Nullable Object[] values = components(struct);
-              values[field.index()] = variant.value;
-              return new Variant(
-                  "." + field.accessor().getName() + variant.change,
-                  construct(struct.getClass(), values));
-            });
+        .map(variant -> {
+          @Nullable Object[] values = components(struct);
+          values[field.index()] = variant.value;
+          return new Variant(
+              "." + field.accessor().getName() + variant.change,
+              construct(struct.getClass(), values));
+        });
   }
 
   private String padded(Object text, int length) {

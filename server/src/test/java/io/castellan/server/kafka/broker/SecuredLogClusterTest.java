@@ -66,19 +66,18 @@ class SecuredLogClusterTest {
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir, config)) {
       LogCluster logs = broker.logCluster();
       BlockingQueue<Channel> accepted = new LinkedBlockingQueue<>();
-      logs.acceptPeers(
-          channel -> {
-            accepted.add(channel);
-            channel
-                .pipeline()
-                .addLast(
-                    new ChannelInboundHandlerAdapter() {
-                      @Override
-                      public void channelRead(ChannelHandlerContext ctx, Object bytes) {
-                        ctx.writeAndFlush(bytes);
-                      }
-                    });
-          });
+      logs.acceptPeers(channel -> {
+        accepted.add(channel);
+        channel
+            .pipeline()
+            .addLast(
+                new ChannelInboundHandlerAdapter() {
+                  @Override
+                  public void channelRead(ChannelHandlerContext ctx, Object bytes) {
+                    ctx.writeAndFlush(bytes);
+                  }
+                });
+      });
       try (Socket anonymous = new Socket(InetAddress.getLoopbackAddress(), plain)) {
         anonymous.getOutputStream().write(ByteBufUtil.getBytes(PeerUpgrade.request()));
         assertEquals(-1, anonymous.getInputStream().read());

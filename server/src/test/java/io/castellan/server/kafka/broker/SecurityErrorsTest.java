@@ -250,12 +250,11 @@ class SecurityErrorsTest {
     String config = "{\"version\":1,\"config\":{\"SCRAM-SHA-256\":\"salt=\"}}";
     zooKeeper().setData("/config/users/damaged", config.getBytes(UTF_8), -1);
     setQuota("damaged").get(); // Announces the change.
-    Await.eventually(
-        () -> {
-          var users = admin.describeUserScramCredentials(List.of("damaged", "unknown"));
-          assertFails("credential is malformed", users.description("damaged"));
-          assertFails("ResourceNotFound", users.description("unknown"));
-        });
+    Await.eventually(() -> {
+      var users = admin.describeUserScramCredentials(List.of("damaged", "unknown"));
+      assertFails("credential is malformed", users.description("damaged"));
+      assertFails("ResourceNotFound", users.description("unknown"));
+    });
   }
 
   @Test

@@ -141,12 +141,11 @@ class ShareGroupOffsetsTest {
     var alter = admin.alterShareGroupOffsets("failed", Map.of(new TopicPartition("t", 7), 0L));
     assertThrows(ExecutionException.class, () -> alter.all().get());
     try (var member = member("failed", "implicit")) {
-      Await.strictly(
-          () -> {
-            assertEquals(0, member.poll(Duration.ofMillis(50)).count());
-            SharePartitionOffsetInfo offset = offset("failed");
-            return offset != null && offset.startOffset() > 0;
-          });
+      Await.strictly(() -> {
+        assertEquals(0, member.poll(Duration.ofMillis(50)).count());
+        SharePartitionOffsetInfo offset = offset("failed");
+        return offset != null && offset.startOffset() > 0;
+      });
     }
   }
 
@@ -214,12 +213,11 @@ class ShareGroupOffsetsTest {
   @Test
   void transactionMarkerLeavesNoLag() throws Exception {
     try (var member = member("marker", "implicit", 1)) {
-      Await.strictly(
-          () -> {
-            member.poll(Duration.ofMillis(50));
-            SharePartitionOffsetInfo offset = requireNonNull(offset("marker"));
-            return offset.lag().equals(Optional.of(0L));
-          });
+      Await.strictly(() -> {
+        member.poll(Duration.ofMillis(50));
+        SharePartitionOffsetInfo offset = requireNonNull(offset("marker"));
+        return offset.lag().equals(Optional.of(0L));
+      });
     }
   }
 
@@ -232,17 +230,15 @@ class ShareGroupOffsetsTest {
             Map.of(group, List.of(new AlterConfigOp(off, AlterConfigOp.OpType.SET))))
         .all()
         .get();
-    Await.strictly(
-        () ->
-            admin.describeConfigs(List.of(group)).all().get().values().stream()
-                .allMatch(config -> config.get(off.name()).value().equals(off.value())));
+    Await.strictly(() ->
+        admin.describeConfigs(List.of(group)).all().get().values().stream()
+            .allMatch(config -> config.get(off.name()).value().equals(off.value())));
     try (var member = member("renew", "explicit", 0)) {
-      Await.strictly(
-          () -> {
-            var records = member.poll(Duration.ofMillis(50));
-            records.forEach(record -> member.acknowledge(record, AcknowledgeType.RENEW));
-            return !records.isEmpty();
-          });
+      Await.strictly(() -> {
+        var records = member.poll(Duration.ofMillis(50));
+        records.forEach(record -> member.acknowledge(record, AcknowledgeType.RENEW));
+        return !records.isEmpty();
+      });
       var failure = member.commitSync().values().iterator().next().orElseThrow();
       assertInstanceOf(InvalidRecordStateException.class, failure);
     }

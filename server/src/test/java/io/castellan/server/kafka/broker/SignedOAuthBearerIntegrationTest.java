@@ -217,11 +217,10 @@ class SignedOAuthBearerIntegrationTest {
         ThreeBrokerTestCluster.produce(producer, 0, acked);
         provider.addKey("second");
         int requests = provider.tokenRequests("broker");
-        Await.strictly(
-            () -> {
-              ThreeBrokerTestCluster.produce(producer, acked.size(), acked);
-              return provider.tokenRequests("broker") >= requests + 6;
-            });
+        Await.strictly(() -> {
+          ThreeBrokerTestCluster.produce(producer, acked.size(), acked);
+          return provider.tokenRequests("broker") >= requests + 6;
+        });
         Await.strictly(
             "full ISRs",
             () ->

@@ -142,9 +142,8 @@ final class SingleBrokerTestCluster implements AutoCloseable {
         KRAFT ? formatted(properties) : BrokerConfig.of(properties),
         KRAFT
             ? KraftNode.connector((lane, failure) -> laneFailure.set(failure))
-            : ZkBrokerLifecycle.connector(
-                zkTransport ->
-                    ZkClientConnectionConfig.tcp(zkTransport, List.of(zooKeeper().address()))),
+            : ZkBrokerLifecycle.connector(zkTransport ->
+                ZkClientConnectionConfig.tcp(zkTransport, List.of(zooKeeper().address()))),
         Clock.SYSTEM,
         (lane, failure) -> laneFailure.set(failure),
         () -> laneFailure.set(new AssertionError("all log directories are offline")));

@@ -86,14 +86,13 @@ class TieredLoginTest {
       producer.send(new ProducerRecord<>("t", "value")).get();
 
       TopicPartition partition = new TopicPartition("t", 0);
-      Await.strictly(
-          () ->
-              admin
-                      .listOffsets(Map.of(partition, OffsetSpec.earliestLocal()))
-                      .partitionResult(partition)
-                      .get()
-                      .offset()
-                  == 1);
+      Await.strictly(() ->
+          admin
+                  .listOffsets(Map.of(partition, OffsetSpec.earliestLocal()))
+                  .partitionResult(partition)
+                  .get()
+                  .offset()
+              == 1);
       assertNull(cluster.tieringProblem());
     }
 

@@ -121,10 +121,9 @@ class TieredReplicationTest {
       Path directory =
           Files.createDirectories(store.resolve("t-" + created.topicId("t").get()).resolve("0"));
       cluster.stop(1);
-      Await.strictly(
-          () ->
-              cluster.broker(0).logCluster().partitions("__remote_log_metadata").get(0).isr().size()
-                  == 1);
+      Await.strictly(() ->
+          cluster.broker(0).logCluster().partitions("__remote_log_metadata").get(0).isr().size()
+              == 1);
 
       Path object =
           Files.createFile(directory.resolve("00000000000000000000-AAAAAAAAAAAAAAAAAAAAAg.log"));

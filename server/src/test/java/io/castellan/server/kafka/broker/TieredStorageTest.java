@@ -149,11 +149,10 @@ class TieredStorageTest {
     Await.strictly(() -> offset(partition, OffsetSpec.latest()) == 4);
     awaitLocalStart(partition, 2);
     try (KafkaConsumer<String, String> consumer = consumer(partition)) {
-      Await.strictly(
-          () -> {
-            assertTrue(consumer.poll(Duration.ofMillis(10)).isEmpty());
-            return consumer.position(partition) == 4;
-          });
+      Await.strictly(() -> {
+        assertTrue(consumer.poll(Duration.ofMillis(10)).isEmpty());
+        return consumer.position(partition) == 4;
+      });
     }
 
     produce(partition, 2);
@@ -177,10 +176,9 @@ class TieredStorageTest {
       Files.move(away, store);
     }
     awaitLocalStart(partition, 2);
-    Await.strictly(
-        () ->
-            objects("down").size() == 2 * 3
-                && !String.valueOf(cluster.tieringProblem()).contains(store.toString()));
+    Await.strictly(() ->
+        objects("down").size() == 2 * 3
+            && !String.valueOf(cluster.tieringProblem()).contains(store.toString()));
   }
 
   @Test
@@ -211,12 +209,11 @@ class TieredStorageTest {
             }
             return values.size();
           };
-      Await.strictly(
-          () ->
-              poll.call() == 2
-                  && !errors.isEmpty()
-                  && String.valueOf(cluster.tieringProblem())
-                      .contains(object.getFileName().toString()));
+      Await.strictly(() ->
+          poll.call() == 2
+              && !errors.isEmpty()
+              && String.valueOf(cluster.tieringProblem())
+                  .contains(object.getFileName().toString()));
       assertEquals(
           Set.of(
               "Encountered corrupt message when fetching offset 1 for topic-partition missing-0"),

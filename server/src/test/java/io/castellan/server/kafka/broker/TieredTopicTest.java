@@ -68,20 +68,19 @@ class TieredTopicTest {
       }
       assertEquals(0, produce(cluster, "t"));
       Map<String, String> before = new TreeMap<>();
-      cluster.restart(
-          () -> {
-            put(cluster, "/config/topics/t", trace == Trace.UNREADABLE_CONFIG ? "{" : TIERED);
-            if (trace == Trace.INDEX_CACHE) {
-              Files.createDirectory(logs.resolve("remote-log-index-cache"));
-            } else if (trace == Trace.EARLY_EPOCH) {
-              // All records are remote: the only local segment is the empty active one.
-              Files.delete(SegmentFiles.path(log, 0, SegmentFiles.LOG));
-              Files.createFile(SegmentFiles.path(log, 1, SegmentFiles.LOG));
-            }
-            Files.writeString(logs.resolve("log-start-offset-checkpoint"), "0\n1\nt 0 0\n");
-            before.putAll(contents(log));
-            return null;
-          });
+      cluster.restart(() -> {
+        put(cluster, "/config/topics/t", trace == Trace.UNREADABLE_CONFIG ? "{" : TIERED);
+        if (trace == Trace.INDEX_CACHE) {
+          Files.createDirectory(logs.resolve("remote-log-index-cache"));
+        } else if (trace == Trace.EARLY_EPOCH) {
+          // All records are remote: the only local segment is the empty active one.
+          Files.delete(SegmentFiles.path(log, 0, SegmentFiles.LOG));
+          Files.createFile(SegmentFiles.path(log, 1, SegmentFiles.LOG));
+        }
+        Files.writeString(logs.resolve("log-start-offset-checkpoint"), "0\n1\nt 0 0\n");
+        before.putAll(contents(log));
+        return null;
+      });
 
       // The second start finds no clean shutdown file, and so recovers the logs.
       for (int offset = 0; offset < 2; offset++) {
@@ -180,11 +179,10 @@ class TieredTopicTest {
   }
 
   private static void awaitOffline(Admin admin, String topic) throws Exception {
-    Await.strictly(
-        () ->
-            admin.listTopics().names().get().contains(topic)
-                && admin.describeTopics(List.of(topic)).allTopicNames().get().values().stream()
-                    .allMatch(found -> found.partitions().get(0).leader() == null));
+    Await.strictly(() ->
+        admin.listTopics().names().get().contains(topic)
+            && admin.describeTopics(List.of(topic)).allTopicNames().get().values().stream()
+                .allMatch(found -> found.partitions().get(0).leader() == null));
   }
 
   private static long produce(SingleBrokerTestCluster cluster, String topic) throws Exception {

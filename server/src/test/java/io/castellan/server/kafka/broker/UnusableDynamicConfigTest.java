@@ -174,10 +174,9 @@ class UnusableDynamicConfigTest {
                   Map.of("castellan.dynamic.log.flush.interval.ms", "-1"))
               .entrySet()) {
         String path = repaired.getKey();
-        Await.strictly(
-            () ->
-                EntityConfigZnode.decode(path, zooKeeper.getData(path, false, null))
-                    .equals(repaired.getValue()));
+        Await.strictly(() ->
+            EntityConfigZnode.decode(path, zooKeeper.getData(path, false, null))
+                .equals(repaired.getValue()));
       }
     } finally {
       zooKeeper.close();

@@ -151,22 +151,22 @@ class MonitoringConfigTest {
   private static String ruleTest(String fault) {
     String[] words = fault.split(" ", 3);
     return """
-        - interval: 1m
-          input_series:
-            - series: kafka_server_raft_metrics_high_watermark{job="castellan",instance="leader"}
-              values: 0+100x240
-            - series: up{job="castellan",instance="leader"}
-              values: 1x240
-            - series: %s{job="castellan",instance="node"}
-              values: %s
-          promql_expr_test:
-            - expr: ALERTS
-              eval_time: 2h
-              exp_samples: []
-            - expr: count by (alertname) (ALERTS{alertstate="firing"})
-              eval_time: 4h
-              exp_samples: [{labels: '{alertname="%s"}', value: 1}]
-        """
+    - interval: 1m
+      input_series:
+        - series: kafka_server_raft_metrics_high_watermark{job="castellan",instance="leader"}
+          values: 0+100x240
+        - series: up{job="castellan",instance="leader"}
+          values: 1x240
+        - series: %s{job="castellan",instance="node"}
+          values: %s
+      promql_expr_test:
+        - expr: ALERTS
+          eval_time: 2h
+          exp_samples: []
+        - expr: count by (alertname) (ALERTS{alertstate="firing"})
+          eval_time: 4h
+          exp_samples: [{labels: '{alertname="%s"}', value: 1}]
+    """
         .formatted(words[1], words[2], words[0]);
   }
 
@@ -177,11 +177,10 @@ class MonitoringConfigTest {
     queries.removeIf(selected.negate());
     Process prometheus = startPrometheus(program, ports);
     try {
-      Await.eventually(
-          () -> {
-            queries.removeIf(this::returnsData);
-            assertTrue(queries.isEmpty() || !prometheus.isAlive(), queries::toString);
-          });
+      Await.eventually(() -> {
+        queries.removeIf(this::returnsData);
+        assertTrue(queries.isEmpty() || !prometheus.isAlive(), queries::toString);
+      });
       assertEquals(List.of(), queries, Files.readString(dir.resolve("prometheus.log")));
       assertTrue(
           get("/api/v1/rules").contains("KafkaPartitionsOffline"), "the rules were not loaded");

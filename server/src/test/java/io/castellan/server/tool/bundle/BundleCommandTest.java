@@ -53,47 +53,47 @@ class BundleCommandTest {
         write(
             "server.properties",
             """
-        # the old one was canary-comment
-        log.dirs=DIR/data
-        num.partitions=many # canary-remark
-        ssl.key.password=canary-first\\
-          canary-second
-        ssl.keystore.pasword=canary-misspelled
-        ssl.keystore.key=-----BEGIN PRIVATE KEY-----
-        MIIcanaryStrayLine==
-        listener.name.a.plain.sasl.jaas.config=x.PlainLoginModule required \\
-          user_alice="canary alice" \\
-          password=canary-plain;
-        user_bob="canary-stray";
-        broker.rack=a\\
-        ssl.truststore.password=canary-joined
-        rsm.config.storage.aws.secret.access.key=canary-s3
-        sasl.oauthbearer.jwks.endpoint.url=https://id:canary-url@idp.invalid/keys?k=canary-query
-        castellan.console.alert.webhook.url=https://hooks.invalid/canary-hook
-        castellan.initial.scram.users=SCRAM-SHA-256=[name=a,password=canary-scram]
-        config.providers=env
-        config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
-        password.encoder.secret=${env:PROVIDED}
-        """);
+            # the old one was canary-comment
+            log.dirs=DIR/data
+            num.partitions=many # canary-remark
+            ssl.key.password=canary-first\\
+              canary-second
+            ssl.keystore.pasword=canary-misspelled
+            ssl.keystore.key=-----BEGIN PRIVATE KEY-----
+            MIIcanaryStrayLine==
+            listener.name.a.plain.sasl.jaas.config=x.PlainLoginModule required \\
+              user_alice="canary alice" \\
+              password=canary-plain;
+            user_bob="canary-stray";
+            broker.rack=a\\
+            ssl.truststore.password=canary-joined
+            rsm.config.storage.aws.secret.access.key=canary-s3
+            sasl.oauthbearer.jwks.endpoint.url=https://id:canary-url@idp.invalid/keys?k=canary-query
+            castellan.console.alert.webhook.url=https://hooks.invalid/canary-hook
+            castellan.initial.scram.users=SCRAM-SHA-256=[name=a,password=canary-scram]
+            config.providers=env
+            config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
+            password.encoder.secret=${env:PROVIDED}
+            """);
     Path zoo =
         write(
             "zoo.cfg",
             """
-        dataDir=DIR/zk
-        tickTime=1234
-        ssl.keyStore.password=canary-zoo
-        ssl.trustStore.passwordPath=DIR/pw
-        DigestAuthenticationProvider.superDigest=super:canary-digest
-        """);
+            dataDir=DIR/zk
+            tickTime=1234
+            ssl.keyStore.password=canary-zoo
+            ssl.trustStore.passwordPath=DIR/pw
+            DigestAuthenticationProvider.superDigest=super:canary-digest
+            """);
     Path rabbit =
         write(
             "rabbitmq.conf",
             """
-        heartbeat = 77 # canary-note
-        default_pass = 'canary#rabbit'
-        anonymous_login_pass = $(INDIRECT)
-        load_definitions = $(CASTELLAN_CONF_DIR)/definitions.json
-        """);
+            heartbeat = 77 # canary-note
+            default_pass = 'canary#rabbit'
+            anonymous_login_pass = $(INDIRECT)
+            load_definitions = $(CASTELLAN_CONF_DIR)/definitions.json
+            """);
     write(
         "advanced.config",
         "[{rabbit, [{channel_max, 55}, {default_pass, <<\"canary-erlang\">>}]}]. % canary-term");
@@ -125,18 +125,18 @@ class BundleCommandTest {
         "oldest\n"
             + "filler\n".repeat(200_000)
             + """
-        quoted: canary-firstcanary-second canary alice canary-plain canary-stray canary-s3 canary-url canary-scram
-        quoted: MIIcanaryStrayLine canary-provided canary-zoo canary-path canary-digest canary#rabbit canary-indirect
-        quoted: canary-erlang canary-user canary-hash canary-shovel CANARYCOOKIE canary-jaas canary-jvm
-        in no config: ssl.key.password = an old canary
-        {"client_secret":"canary-json"}
-        Authorization: Basic canary
-        amqps://u:p@canary/x@host eyJhbGciOiJub25l.canary.
-        -----BEGIN PRIVATE KEY-----
-        canary
-        -----END PRIVATE KEY-----
-        newest
-        """);
+            quoted: canary-firstcanary-second canary alice canary-plain canary-stray canary-s3 canary-url canary-scram
+            quoted: MIIcanaryStrayLine canary-provided canary-zoo canary-path canary-digest canary#rabbit canary-indirect
+            quoted: canary-erlang canary-user canary-hash canary-shovel CANARYCOOKIE canary-jaas canary-jvm
+            in no config: ssl.key.password = an old canary
+            {"client_secret":"canary-json"}
+            Authorization: Basic canary
+            amqps://u:p@canary/x@host eyJhbGciOiJub25l.canary.
+            -----BEGIN PRIVATE KEY-----
+            canary
+            -----END PRIVATE KEY-----
+            newest
+            """);
 
     String text =
         bundle(
@@ -287,15 +287,15 @@ class BundleCommandTest {
         write(
             "server.properties",
             """
-        process.roles=broker,controller
-        node.id=1
-        listeners=PLAINTEXT://%s,CONTROLLER://127.0.0.1:%2$d
-        controller.listener.names=CONTROLLER
-        controller.quorum.voters=1@127.0.0.1:%2$d
-        log.dirs=relative
-        castellan.console.listener=127.0.0.1:%3$d
-        castellan.console.ui.enabled=false
-        """
+            process.roles=broker,controller
+            node.id=1
+            listeners=PLAINTEXT://%s,CONTROLLER://127.0.0.1:%2$d
+            controller.listener.names=CONTROLLER
+            controller.quorum.voters=1@127.0.0.1:%2$d
+            log.dirs=relative
+            castellan.console.listener=127.0.0.1:%3$d
+            castellan.console.ui.enabled=false
+            """
                 .formatted(broker, FreePorts.free(), FreePorts.free()));
     var builder =
         new ProcessBuilder(
@@ -330,10 +330,9 @@ class BundleCommandTest {
               new KafkaProducer<>(client, new StringSerializer(), new StringSerializer())) {
         var edits =
             Stream.of("listener.name.other.ssl.key.password", "plugin.login")
-                .map(
-                    key ->
-                        new AlterConfigOp(
-                            new ConfigEntry(key, "canary-dynamic"), AlterConfigOp.OpType.SET))
+                .map(key ->
+                    new AlterConfigOp(
+                        new ConfigEntry(key, "canary-dynamic"), AlterConfigOp.OpType.SET))
                 .toList();
         admin
             .incrementalAlterConfigs(

@@ -50,20 +50,20 @@ class CommandTreeTest {
       delimiter = '|',
       textBlock =
           """
-      statsu                         | Did you mean status?
-      profile lst                    | Did you mean list?
-      profile                        | usage: castellan profile
-      topic --profile p list         | Put --profile after the subcommand
-      consume --topic t              | Give the topic without --topic
-      produce t --value-format avro  | --value-format must be one of text, hex, schema,
-      consume t --print key,size     | --print must be one of topic,
-      backup list --form x           | Unknown option --form. Did you mean --from?
-      backup                         | --to is required
-      backup --to x list --from x    | Put the options after list
-      mirror status                  | Give --from or --from-profile
-      mirror --from-config /dev/null | Give --from or --from-profile
-      mirror --topic-config s3cret   | --topic-config requires KEY=VALUE.
-      """)
+          statsu                         | Did you mean status?
+          profile lst                    | Did you mean list?
+          profile                        | usage: castellan profile
+          topic --profile p list         | Put --profile after the subcommand
+          consume --topic t              | Give the topic without --topic
+          produce t --value-format avro  | --value-format must be one of text, hex, schema,
+          consume t --print key,size     | --print must be one of topic,
+          backup list --form x           | Unknown option --form. Did you mean --from?
+          backup                         | --to is required
+          backup --to x list --from x    | Put the options after list
+          mirror status                  | Give --from or --from-profile
+          mirror --from-config /dev/null | Give --from or --from-profile
+          mirror --topic-config s3cret   | --topic-config requires KEY=VALUE.
+          """)
   void invalidArgumentsExitWithTwo(String line, String expected) throws Exception {
     CommandRun run = CommandRun.of(line.split(" "));
     assertEquals(2, run.exitCode(), run::toString);
@@ -107,11 +107,11 @@ class CommandTreeTest {
         "accept-loss\npromote\n--force\n--forget\nprod\nprod\n--zoo-cfg\n--execute\ninstall\nzsh\n--join\n",
         bash(
             """
-        . ./completion
-        tab() { COMP_WORDS=("$ROOT/bin/castellan" "$@") COMP_CWORD=$#; _castellan; echo "${COMPREPLY[*]}"; }
-        tab acc; tab mirror p; tab mirror promote --fo; tab backup --to list --fo; tab drain --profile =; tab profile use ''
-        tab start --zoo; tab accept-loss --e; tab tools i; tab completion z; tab topic consume --jo
-        """));
+            . ./completion
+            tab() { COMP_WORDS=("$ROOT/bin/castellan" "$@") COMP_CWORD=$#; _castellan; echo "${COMPREPLY[*]}"; }
+            tab acc; tab mirror p; tab mirror promote --fo; tab backup --to list --fo; tab drain --profile =; tab profile use ''
+            tab start --zoo; tab accept-loss --e; tab tools i; tab completion z; tab topic consume --jo
+            """));
   }
 
   @Test
@@ -130,12 +130,12 @@ class CommandTreeTest {
         """,
         bash(
             """
-        castellan() { "$JAVA" -XX:TieredStopAtLevel=1 $option io.castellan.server.main.KafkaTools "$@"; echo $? >&2; }
-        castellan profile list >/dev/full
-        castellan profile list | true
-        castellan profile show $'\\xc3\\xa4' 2>&1 | cut -d' ' -f1-6
-        option=-Dcastellan.stdin.closed=true castellan schema create s - --type avro
-        """));
+            castellan() { "$JAVA" -XX:TieredStopAtLevel=1 $option io.castellan.server.main.KafkaTools "$@"; echo $? >&2; }
+            castellan profile list >/dev/full
+            castellan profile list | true
+            castellan profile show $'\\xc3\\xa4' 2>&1 | cut -d' ' -f1-6
+            option=-Dcastellan.stdin.closed=true castellan schema create s - --type avro
+            """));
   }
 
   private static void assertHelp(String path, CommandLine command) throws Exception {

@@ -62,14 +62,14 @@ class ProfileCommandTest {
         Files.writeString(
             home.resolve("client"),
             """
-        bootstrap.servers=p:1
-        ssl.truststore.location=trust.p12
-        ssl.truststore.pasword=s3cret
-        schema.registry.url=http://me:s3cret@r
-        config.providers=env
-        config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
-        client.id=${env:HOME}
-        """);
+            bootstrap.servers=p:1
+            ssl.truststore.location=trust.p12
+            ssl.truststore.pasword=s3cret
+            schema.registry.url=http://me:s3cret@r
+            config.providers=env
+            config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
+            client.id=${env:HOME}
+            """);
     assertTrue(
         run(0, "create prod --use --from " + source)
             .contains("did you mean ssl.truststore.password?"));
@@ -110,22 +110,22 @@ class ProfileCommandTest {
       delimiter = '|',
       textBlock =
           """
-      --user u                            | Without a terminal
-      --user u s3cret                     | Too many arguments
-      --user u -ps3cret                   | Unknown option -p.
-      --user u --password=s3cret          | Unknown option --password
-      --user u --password s3cret          | Unknown option --password
-      --user u --password-stdin=s3cret    | takes no value
-      --user u --password-file s3cret     | cannot be read
-      --user u --password-file /dev/null  | not empty
-      --user u --password-file /dev/zero  | longer than
-      --user --password-stdin             | --user requires a value
-      --password-stdin                    | need --user
-      --bootstrap-server q                | given twice
-      --console http://u:s3cret@c         | without a login
-      --ca-file /dev/null                 | not a regular file
-      --ca-file missing.pem               | missing.pem
-      """)
+          --user u                            | Without a terminal
+          --user u s3cret                     | Too many arguments
+          --user u -ps3cret                   | Unknown option -p.
+          --user u --password=s3cret          | Unknown option --password
+          --user u --password s3cret          | Unknown option --password
+          --user u --password-stdin=s3cret    | takes no value
+          --user u --password-file s3cret     | cannot be read
+          --user u --password-file /dev/null  | not empty
+          --user u --password-file /dev/zero  | longer than
+          --user --password-stdin             | --user requires a value
+          --password-stdin                    | need --user
+          --bootstrap-server q                | given twice
+          --console http://u:s3cret@c         | without a login
+          --ca-file /dev/null                 | not a regular file
+          --ca-file missing.pem               | missing.pem
+          """)
   void mistakeSavesNothingAndEchoesNoSecret(String options, String expected) throws Exception {
     String said = run(2, "create prod --bootstrap-server p " + options);
     assertTrue(said.contains(expected), said);

@@ -48,12 +48,12 @@ class InitCommandTest {
       delimiter = '|',
       textBlock =
           """
-      localhost | localhost:9092
-      a.invalid --mqtt --stomp | a.invalid:9092
-      a.invalid,B_2.invalid,192.0.2.1,2001:db8:0::1 --amqp | a.invalid:9092,b_2.invalid:9092,192.0.2.1:9092,[2001:db8::1]:9092
-      ::1,[::1],127.0.0.1 --port-offset 1000 --amqp | [::1]:10092,[::1]:10192,127.0.0.1:10292
-      a.invalid:19092,[2001:db8::1]:9094 --data-dir ROOT/disk --admin a@b | a.invalid:19092,[2001:db8::1]:9094
-      """)
+          localhost | localhost:9092
+          a.invalid --mqtt --stomp | a.invalid:9092
+          a.invalid,B_2.invalid,192.0.2.1,2001:db8:0::1 --amqp | a.invalid:9092,b_2.invalid:9092,192.0.2.1:9092,[2001:db8::1]:9092
+          ::1,[::1],127.0.0.1 --port-offset 1000 --amqp | [::1]:10092,[::1]:10192,127.0.0.1:10292
+          a.invalid:19092,[2001:db8::1]:9094 --data-dir ROOT/disk --admin a@b | a.invalid:19092,[2001:db8::1]:9094
+          """)
   void everyNodeIsValidWithoutWarningsWhereverItIsMoved(String options, String servers)
       throws Exception {
     succeed("--hosts " + options);
@@ -147,33 +147,33 @@ class InitCommandTest {
       delimiter = '|',
       textBlock =
           """
-      --amqp | Give one of
-      --hosts a --renew | Give one of
-      --renew | cluster.properties does not exist
-      --add a --amqp | keep the cluster's settings
-      --add a --mqtt | keep the cluster's settings
-      --hosts a --port-offset 4000 --stomp | 65614
-      --hosts a,,b | --hosts has an empty entry
-      --hosts 0.0.0.0 | not a host name
-      --hosts :: | not a host name
-      --hosts 10.0.0.256 | not a host name
-      --hosts ../a | not a host name
-      --hosts https://a:1 | not a host name
-      --hosts a,localhost | loopback
-      --hosts a:9092,a:9093 | both use the port 9093
-      --hosts a --port-offset 40000 --amqp | 65672
-      --hosts a --port-offset 2147483647 | --port-offset
-      --hosts a,b --controllers 2 | odd
-      --hosts a --controllers 3 | number of hosts
-      --hosts a --admin ANONYMOUS | reserved
-      --hosts a --admin a;User:b | --admin
-      --hosts a --data-dir data | absolute
-      --hosts a --data-dir /a,b | commas
-      --hosts a --days 0 | --days
-      --hosts a --profile ../a | profile
-      --hosts a --cert a.pem | --ca
-      --hosts a --key a.pem | --cert
-      """)
+          --amqp | Give one of
+          --hosts a --renew | Give one of
+          --renew | cluster.properties does not exist
+          --add a --amqp | keep the cluster's settings
+          --add a --mqtt | keep the cluster's settings
+          --hosts a --port-offset 4000 --stomp | 65614
+          --hosts a,,b | --hosts has an empty entry
+          --hosts 0.0.0.0 | not a host name
+          --hosts :: | not a host name
+          --hosts 10.0.0.256 | not a host name
+          --hosts ../a | not a host name
+          --hosts https://a:1 | not a host name
+          --hosts a,localhost | loopback
+          --hosts a:9092,a:9093 | both use the port 9093
+          --hosts a --port-offset 40000 --amqp | 65672
+          --hosts a --port-offset 2147483647 | --port-offset
+          --hosts a,b --controllers 2 | odd
+          --hosts a --controllers 3 | number of hosts
+          --hosts a --admin ANONYMOUS | reserved
+          --hosts a --admin a;User:b | --admin
+          --hosts a --data-dir data | absolute
+          --hosts a --data-dir /a,b | commas
+          --hosts a --days 0 | --days
+          --hosts a --profile ../a | profile
+          --hosts a --cert a.pem | --ca
+          --hosts a --key a.pem | --cert
+          """)
   void refusesBadArguments(String options, String expected) throws Exception {
     refuse(2, options, expected);
   }

@@ -42,10 +42,8 @@ class MqttStompNodeTest {
       assertEquals(
           List.of(),
           classes.stream()
-              .filter(
-                  name ->
-                      name.matches(
-                          ".*([Mm]qtt|\\.stomp\\.|Stomp|(?i:websocket)|\\.listener\\.Web).*"))
+              .filter(name ->
+                  name.matches(".*([Mm]qtt|\\.stomp\\.|Stomp|(?i:websocket)|\\.listener\\.Web).*"))
               .toList());
     }
   }

@@ -124,7 +124,8 @@ class SecureClusterTest {
     String alice = " --command-config ROOT/alice.properties";
     String schema =
         """
-        {"type": "record", "name": "Order", "fields": [{"name": "item", "type": "string"}]}""";
+        {"type": "record", "name": "Order", "fields": [{"name": "item", "type": "string"}]}\
+        """;
     castellan("", "topic create orders --profile prod");
     castellan("her-password\n", "user create alice --password-stdin --profile prod");
     assertEquals(1, run("x\n", "produce orders" + alice).exitCode());
@@ -293,21 +294,18 @@ class SecureClusterTest {
     int console = port(1, Port.CONSOLE);
     try (Admin admin = Admin.create(properties("prod/admin.properties"))) {
       admin.createTopics(List.of(new NewTopic("payroll", Map.of(0, List.of(1))))).all().get();
-      Await.eventually(
-          () ->
-              assertLinesMatch(
-                  List.of("no redundancy: payroll-0.*"),
-                  String.valueOf(
-                          call(console, "GET /health/can-stop", "admin:" + password("admin"))
-                              .body())
-                      .lines()
-                      .toList()));
+      Await.eventually(() ->
+          assertLinesMatch(
+              List.of("no redundancy: payroll-0.*"),
+              String.valueOf(
+                      call(console, "GET /health/can-stop", "admin:" + password("admin")).body())
+                  .lines()
+                  .toList()));
       for (String login : List.of("", "admin:wrong")) {
-        Await.eventually(
-            () ->
-                assertEquals(
-                    new BlockingHttpClient.Response(409, null, "no redundancy\n"),
-                    call(console, "GET /health/can-stop", login)));
+        Await.eventually(() ->
+            assertEquals(
+                new BlockingHttpClient.Response(409, null, "no redundancy\n"),
+                call(console, "GET /health/can-stop", login)));
       }
       admin.deleteTopics(List.of("payroll")).all().get();
     }
@@ -403,10 +401,9 @@ class SecureClusterTest {
 
   private void assertHttpRefuses(int port, String passwordFile, String path, String... further)
       throws IOException {
-    Await.eventually(
-        () ->
-            assertEquals(
-                200, call(port, "GET " + path, "admin:" + password(passwordFile)).status(), path));
+    Await.eventually(() ->
+        assertEquals(
+            200, call(port, "GET " + path, "admin:" + password(passwordFile)).status(), path));
     assertEquals(401, call(port, "GET " + path, "").status(), path);
     assertEquals(401, call(port, "GET " + path, "guest:guest").status(), path);
     for (String request : further) {

@@ -129,9 +129,9 @@ class MigrateToolTest {
     znodes.write(
         StoredCluster.parse(
             """
-        /brokers/topics/orders/partitions/0/state {"controller_epoch":4,"leader":1,"version":1,"leader_epoch":8,"isr":[2,1]}
-        /feature {"features":{"transaction.version":{"max_version_level":2}},"version":2,"status":1}
-        """));
+            /brokers/topics/orders/partitions/0/state {"controller_epoch":4,"leader":1,"version":1,"leader_epoch":8,"isr":[2,1]}
+            /feature {"features":{"transaction.version":{"max_version_level":2}},"version":2,"status":1}
+            """));
 
     convert()
         .succeeds(

@@ -467,24 +467,22 @@ public final class MemoryCluster implements AutoCloseable {
       // From the only loop, so that the listener runs before the first read.
       transport
           .eventLoops()
-          .execute(
-              () -> {
-                ChannelFuture connect =
-                    new Bootstrap()
-                        .group(transport.eventLoops())
-                        .channel(transport.clientChannel())
-                        .handler(handler(onLink))
-                        .connect(target.localAddress());
-                connect.addListener(
-                    done -> {
-                      if (done.isSuccess()) {
-                        initializer.accept(connect.channel());
-                        connected.complete(connect.channel());
-                      } else {
-                        connected.completeExceptionally(done.cause());
-                      }
-                    });
-              });
+          .execute(() -> {
+            ChannelFuture connect =
+                new Bootstrap()
+                    .group(transport.eventLoops())
+                    .channel(transport.clientChannel())
+                    .handler(handler(onLink))
+                    .connect(target.localAddress());
+            connect.addListener(done -> {
+              if (done.isSuccess()) {
+                initializer.accept(connect.channel());
+                connected.complete(connect.channel());
+              } else {
+                connected.completeExceptionally(done.cause());
+              }
+            });
+          });
       return connected;
     }
 

@@ -161,18 +161,17 @@ public final class BrokerClient implements KafkaSender {
   /** Like {@link #fetchVersions}, but asks only once on each connection. */
   public void negotiate(
       Consumer<BrokerApiVersions> onVersions, Consumer<BrokerException> onFailure) {
-    loop.execute(
-        () -> {
-          closeIfSuspect();
-          if (versions != null) {
-            onVersions.accept(versions);
-            return;
-          }
-          waiters.add(new Waiter(onVersions, onFailure));
-          if (waiters.size() == 1) {
-            fetchVersions(this::onNegotiated, this::failWaiters);
-          }
-        });
+    loop.execute(() -> {
+      closeIfSuspect();
+      if (versions != null) {
+        onVersions.accept(versions);
+        return;
+      }
+      waiters.add(new Waiter(onVersions, onFailure));
+      if (waiters.size() == 1) {
+        fetchVersions(this::onNegotiated, this::failWaiters);
+      }
+    });
   }
 
   /**
@@ -221,12 +220,11 @@ public final class BrokerClient implements KafkaSender {
 
   /** Disconnects if the host name has other addresses, so that the next request goes to one. */
   public void tryNextAddress() {
-    loop.execute(
-        () -> {
-          if (connection != null && dialer.hasAlternatives()) {
-            connection.close("trying its next address");
-          }
-        });
+    loop.execute(() -> {
+      if (connection != null && dialer.hasAlternatives()) {
+        connection.close("trying its next address");
+      }
+    });
   }
 
   /** Returns the broker's address for log lines. */
@@ -246,15 +244,14 @@ public final class BrokerClient implements KafkaSender {
     if (loop.isShuttingDown()) {
       return; // The loop closes its channels.
     }
-    loop.execute(
-        () -> {
-          closed = true;
-          BrokerClientConnection current = connection;
-          if (current != null) {
-            current.close("client was closed");
-          }
-          failUnsent("client was closed");
-        });
+    loop.execute(() -> {
+      closed = true;
+      BrokerClientConnection current = connection;
+      if (current != null) {
+        current.close("client was closed");
+      }
+      failUnsent("client was closed");
+    });
   }
 
   /** Returns the host of the present connection. */

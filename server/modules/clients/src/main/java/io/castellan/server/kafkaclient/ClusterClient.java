@@ -285,14 +285,13 @@ public final class ClusterClient implements AutoCloseable {
     Map<Integer, CompletableFuture<T>> pending = new TreeMap<>();
     calls.forEach((brokerId, call) -> pending.put(brokerId, sendAsync(brokerId, call, searches)));
     Map<Integer, T> results = new TreeMap<>();
-    pending.forEach(
-        (brokerId, result) -> {
-          try {
-            results.put(brokerId, await(result));
-          } catch (ClusterException e) {
-            onFailure.accept(e);
-          }
-        });
+    pending.forEach((brokerId, result) -> {
+      try {
+        results.put(brokerId, await(result));
+      } catch (ClusterException e) {
+        onFailure.accept(e);
+      }
+    });
     return results;
   }
 
@@ -345,17 +344,15 @@ public final class ClusterClient implements AutoCloseable {
     }
     return connection
         .send(call)
-        .thenApply(
-            result -> {
-              responders.add(address);
-              return result;
-            })
-        .exceptionallyCompose(
-            e ->
-                CompletableFuture.failedFuture(
-                    e.getCause() instanceof BrokerException cause
-                        ? ClusterException.of(cause, address, advice(cause, address))
-                        : e));
+        .thenApply(result -> {
+          responders.add(address);
+          return result;
+        })
+        .exceptionallyCompose(e ->
+            CompletableFuture.failedFuture(
+                e.getCause() instanceof BrokerException cause
+                    ? ClusterException.of(cause, address, advice(cause, address))
+                    : e));
   }
 
   /** Points a tool's user to an address that has never worked. */

@@ -56,26 +56,23 @@ public final class ConsumerFetchSession {
     return KafkaCall.byVersion(
             version -> request(version, wanted, ids, maxBytes, waitMs), Fetch.Response.class)
         .versions(4, TopicCalls.LAST_VERSION_BY_NAME + (ids.containsValue(Uuid.ZERO) ? 0 : 1))
-        .map(
-            response -> {
-              advance(response, wanted);
-              Map<Uuid, String> names = new HashMap<>();
-              ids.forEach((name, topicId) -> names.put(topicId, name));
-              Map<PartitionId, T> news = new HashMap<>();
-              for (var topic : response.responses()) {
-                String name =
-                    topic.topicId().isZero()
-                        ? topic.topic()
-                        : names.getOrDefault(topic.topicId(), "");
-                for (var data : topic.partitions()) {
-                  PartitionId partition = new PartitionId(name, data.partitionIndex());
-                  if (wanted.containsKey(partition)) {
-                    news.put(partition, read.apply(partition, data));
-                  }
-                }
+        .map(response -> {
+          advance(response, wanted);
+          Map<Uuid, String> names = new HashMap<>();
+          ids.forEach((name, topicId) -> names.put(topicId, name));
+          Map<PartitionId, T> news = new HashMap<>();
+          for (var topic : response.responses()) {
+            String name =
+                topic.topicId().isZero() ? topic.topic() : names.getOrDefault(topic.topicId(), "");
+            for (var data : topic.partitions()) {
+              PartitionId partition = new PartitionId(name, data.partitionIndex());
+              if (wanted.containsKey(partition)) {
+                news.put(partition, read.apply(partition, data));
               }
-              return news;
-            });
+            }
+          }
+          return news;
+        });
   }
 
   private Fetch.Request request(

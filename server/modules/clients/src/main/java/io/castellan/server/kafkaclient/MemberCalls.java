@@ -53,16 +53,15 @@ public final class MemberCalls {
       JoinGroup.Response joined,
       Map<String, ? extends Collection<PartitionId>> assignments) {
     List<SyncGroup.Request.Assignment> encoded = new ArrayList<>();
-    assignments.forEach(
-        (member, ids) -> {
-          var topics = PartitionId.byTopic(ids, ConsumerProtocol.TopicPartitions::new);
-          encoded.add(
-              new SyncGroup.Request.Assignment(
-                  member,
-                  write(
-                      ConsumerProtocol.Assignment.class,
-                      new ConsumerProtocol.Assignment(topics, null))));
-        });
+    assignments.forEach((member, ids) -> {
+      var topics = PartitionId.byTopic(ids, ConsumerProtocol.TopicPartitions::new);
+      encoded.add(
+          new SyncGroup.Request.Assignment(
+              member,
+              write(
+                  ConsumerProtocol.Assignment.class,
+                  new ConsumerProtocol.Assignment(topics, null))));
+    });
     return KafkaCall.of(
         new SyncGroup.Request(
             group,

@@ -21,11 +21,10 @@ public record PartitionId(String topic, int partition) implements Comparable<Par
       BiFunction<Integer, V, P> partition,
       BiFunction<String, List<P>, T> topic) {
     Map<String, List<P>> topics = new TreeMap<>();
-    values.forEach(
-        (id, value) ->
-            topics
-                .computeIfAbsent(id.topic(), name -> new ArrayList<>())
-                .add(partition.apply(id.partition(), value)));
+    values.forEach((id, value) ->
+        topics
+            .computeIfAbsent(id.topic(), name -> new ArrayList<>())
+            .add(partition.apply(id.partition(), value)));
     return topics.entrySet().stream().map(e -> topic.apply(e.getKey(), e.getValue())).toList();
   }
 

@@ -104,13 +104,12 @@ public final class PartitionLeaders {
       long timestamp, boolean readCommitted, Consumer<String> onFailure) {
     Map<PartitionId, Long> offsets = new HashMap<>();
     search(at(partitions(), timestamp), readCommitted, onFailure)
-        .forEach(
-            (id, found) -> {
-              // That nothing has been uploaded yet is an answer.
-              if (found.offset() >= 0 || timestamp == TopicCalls.LATEST_TIERED) {
-                offsets.put(id, found.offset());
-              }
-            });
+        .forEach((id, found) -> {
+          // That nothing has been uploaded yet is an answer.
+          if (found.offset() >= 0 || timestamp == TopicCalls.LATEST_TIERED) {
+            offsets.put(id, found.offset());
+          }
+        });
     return offsets;
   }
 
@@ -151,11 +150,10 @@ public final class PartitionLeaders {
     boolean byTime = isByTime(timestamps);
     List<Request> requests = new ArrayList<>();
     byLeader(timestamps.keySet())
-        .forEach(
-            (broker, ids) -> {
-              var call = listOffsets(ids, timestamps, readCommitted);
-              requests.add(new Request(ids, cluster.submit(broker, call, byTime)));
-            });
+        .forEach((broker, ids) -> {
+          var call = listOffsets(ids, timestamps, readCommitted);
+          requests.add(new Request(ids, cluster.submit(broker, call, byTime)));
+        });
     Map<PartitionId, Found> results = new HashMap<>();
     for (Request request : requests) {
       try {

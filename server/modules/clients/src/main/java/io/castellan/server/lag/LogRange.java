@@ -14,13 +14,12 @@ public record LogRange(long start, long end) {
   /** Returns the range of each partition for which both offsets are known. */
   public static <P> Map<P, LogRange> join(Map<P, Long> starts, Map<P, Long> ends) {
     Map<P, LogRange> ranges = new HashMap<>();
-    starts.forEach(
-        (partition, start) -> {
-          Long end = ends.get(partition);
-          if (end != null) {
-            ranges.put(partition, new LogRange(start, end));
-          }
-        });
+    starts.forEach((partition, start) -> {
+      Long end = ends.get(partition);
+      if (end != null) {
+        ranges.put(partition, new LogRange(start, end));
+      }
+    });
     return ranges;
   }
 }

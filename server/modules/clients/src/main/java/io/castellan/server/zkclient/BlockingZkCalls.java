@@ -56,13 +56,12 @@ public final class BlockingZkCalls {
         inFlight.put(path, response);
         operation.accept(path, response::complete);
       }
-      inFlight.forEach(
-          (path, response) -> {
-            ZkOperationResult<T> result = await(path, response);
-            if (result.isOk()) {
-              results.put(path, result.get());
-            }
-          });
+      inFlight.forEach((path, response) -> {
+        ZkOperationResult<T> result = await(path, response);
+        if (result.isOk()) {
+          results.put(path, result.get());
+        }
+      });
     }
     return results;
   }

@@ -185,11 +185,10 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
    * @return false if it exceeds the maximum frame size, in which case nothing was written
    */
   boolean write(RequestHeader header, Consumer<JuteWriter> body) {
-    return writeFrame(
-        writer -> {
-          header.write(writer);
-          body.accept(writer);
-        });
+    return writeFrame(writer -> {
+      header.write(writer);
+      body.accept(writer);
+    });
   }
 
   void flush() {

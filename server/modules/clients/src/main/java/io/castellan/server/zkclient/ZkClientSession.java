@@ -170,11 +170,10 @@ final class ZkClientSession {
   /** Closes the connection but not the session, which remains on the server until it expires. */
   void abandon() {
     try {
-      loop.execute(
-          () -> {
-            finalError = KeeperError.SESSION_EXPIRED;
-            finishClose();
-          });
+      loop.execute(() -> {
+        finalError = KeeperError.SESSION_EXPIRED;
+        finishClose();
+      });
     } catch (RejectedExecutionException loopEnded) {
       // The event loop has shut down, so the connection is already closed.
     }
@@ -463,11 +462,10 @@ final class ZkClientSession {
     int nextGeneration = ++generation;
     failAll(sent, KeeperError.SESSION_EXPIRED);
     failAll(unsent, KeeperError.SESSION_EXPIRED);
-    executor.execute(
-        () -> {
-          knownGeneration = nextGeneration;
-          listener.onExpired();
-        });
+    executor.execute(() -> {
+      knownGeneration = nextGeneration;
+      listener.onExpired();
+    });
     closeConnection();
   }
 

@@ -138,16 +138,15 @@ final class ZkConnector {
     dialers
         .computeIfAbsent(address, server -> new Dialer())
         .connect(bootstrap, address)
-        .addListener(
-            (Future<Channel> connected) -> {
-              if (!connected.isSuccess()) {
-                log.debug(
-                    "Failed to connect to ZooKeeper server={} reason={}",
-                    address,
-                    connected.cause().toString());
-                session.onConnectFailed();
-                connect();
-              }
-            });
+        .addListener((Future<Channel> connected) -> {
+          if (!connected.isSuccess()) {
+            log.debug(
+                "Failed to connect to ZooKeeper server={} reason={}",
+                address,
+                connected.cause().toString());
+            session.onConnectFailed();
+            connect();
+          }
+        });
   }
 }

@@ -48,19 +48,19 @@ class ClusterArgumentsTest {
       delimiter = '|',
       textBlock =
           """
-                    |                           |      |      |      | [localhost:9092] null
-                    |                           |      |      | prod | [p:1, p:2] PLAIN
-                    |                           |      | test | prod | [t:1] null
-                    |                           | prod | test | test | [p:1, p:2] PLAIN
-      p:2           |                           | prod |      |      | [p:2] PLAIN
-      a             |                           |      | prod | prod | [a:9092] null
-      SSL://[::1]:1 |                           |      | ''   |      | [[::1]:1] null
-                    | bootstrap.servers=f:1     |      | prod |      | [f:1] null
-                    | bootstrap.servers="f" # x |      |      |      | [f:9092] null
-                    | listeners=A://:9092       |      |      |      | [localhost:9092] null
-      a             | bootstrap.servers=f:1     |      |      |      | [a:9092] null
-                    | security.protocol=SASL_SSL |     |      |      | [localhost:9092] GSSAPI
-      """)
+                        |                           |      |      |      | [localhost:9092] null
+                        |                           |      |      | prod | [p:1, p:2] PLAIN
+                        |                           |      | test | prod | [t:1] null
+                        |                           | prod | test | test | [p:1, p:2] PLAIN
+          p:2           |                           | prod |      |      | [p:2] PLAIN
+          a             |                           |      | prod | prod | [a:9092] null
+          SSL://[::1]:1 |                           |      | ''   |      | [[::1]:1] null
+                        | bootstrap.servers=f:1     |      | prod |      | [f:1] null
+                        | bootstrap.servers="f" # x |      |      |      | [f:9092] null
+                        | listeners=A://:9092       |      |      |      | [localhost:9092] null
+          a             | bootstrap.servers=f:1     |      |      |      | [a:9092] null
+                        | security.protocol=SASL_SSL |     |      |      | [localhost:9092] GSSAPI
+          """)
   void theMostExplicitChoiceWinsWithItsOwnLogin(
       String servers, String file, String profile, String variable, String current, String expected)
       throws IOException {
@@ -74,28 +74,28 @@ class ClusterArgumentsTest {
       delimiter = '|',
       textBlock =
           """
-      ''    |                            |       |      | --bootstrap-server is empty
-      :9092 |                            |       |      | not a valid address
-      a b   |                            |       |      | not a valid address
-      u:p@h |                            |       |      | without a login
-            |                            | ''    |      | --profile is empty
-            |                            |       | ''   | CASTELLAN_PROFILE is empty
-            |                            |       | gone | CASTELLAN_PROFILE has chosen
-            |                            | prdo  |      | Did you mean prod?
-            |                            | ../x  |      | is not a profile
-            |                            | blank |      | names no brokers
-      a     |                            | prod  |      | names other brokers
-            | client.id=x                | prod  |      | Give either
-            | client.id=x                |       | prod | or for profile prod
-            | bootstrap.servers=         |       |      | names no brokers
-            | bootstrap.servers=${HOSTS} |       |      | not a valid address
-            | bootstrap.server=f         |       |      | but no bootstrap.servers
-            | boostrap.severs=f          |       |      | but no bootstrap.servers
-            | KAFKA_BOOTSTRAP_SERVERS=f  |       |      | but no bootstrap.servers
-            | listeners=A://f:9092       |       |      | but no bootstrap.servers
-            | metadata.broker.list=f     |       |      | but no bootstrap.servers
-            | export BOOTSTRAP_SERVERS=f |       |      | but no bootstrap.servers
-      """)
+          ''    |                            |       |      | --bootstrap-server is empty
+          :9092 |                            |       |      | not a valid address
+          a b   |                            |       |      | not a valid address
+          u:p@h |                            |       |      | without a login
+                |                            | ''    |      | --profile is empty
+                |                            |       | ''   | CASTELLAN_PROFILE is empty
+                |                            |       | gone | CASTELLAN_PROFILE has chosen
+                |                            | prdo  |      | Did you mean prod?
+                |                            | ../x  |      | is not a profile
+                |                            | blank |      | names no brokers
+          a     |                            | prod  |      | names other brokers
+                | client.id=x                | prod  |      | Give either
+                | client.id=x                |       | prod | or for profile prod
+                | bootstrap.servers=         |       |      | names no brokers
+                | bootstrap.servers=${HOSTS} |       |      | not a valid address
+                | bootstrap.server=f         |       |      | but no bootstrap.servers
+                | boostrap.severs=f          |       |      | but no bootstrap.servers
+                | KAFKA_BOOTSTRAP_SERVERS=f  |       |      | but no bootstrap.servers
+                | listeners=A://f:9092       |       |      | but no bootstrap.servers
+                | metadata.broker.list=f     |       |      | but no bootstrap.servers
+                | export BOOTSTRAP_SERVERS=f |       |      | but no bootstrap.servers
+          """)
   void anUnclearChoiceIsRefused(
       String servers, String file, String profile, String variable, String expected) {
     String error =

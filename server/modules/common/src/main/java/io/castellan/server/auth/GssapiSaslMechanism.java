@@ -81,14 +81,13 @@ public final class GssapiSaslMechanism implements SaslServerMechanism {
   public SaslServerExchange newExchange() throws SaslException {
     AtomicReference<String> client = new AtomicReference<>("");
     SaslServer server =
-        subject.call(
-            () ->
-                Sasl.createSaslServer(
-                    NAME,
-                    principal.service(),
-                    principal.host(),
-                    null,
-                    callbacks -> handleCallbacks(callbacks, client::set)));
+        subject.call(() ->
+            Sasl.createSaslServer(
+                NAME,
+                principal.service(),
+                principal.host(),
+                null,
+                callbacks -> handleCallbacks(callbacks, client::set)));
     if (server == null) {
       throw new SaslException("This JVM does not support the SASL mechanism " + NAME);
     }

@@ -136,9 +136,8 @@ final class JaasParser {
    */
   List<String> extensions() {
     List<String> found = new ArrayList<>();
-    extensions.forEach(
-        (extension, lineNumber) ->
-            found.add(file == null ? extension : "line " + lineNumber + ": " + extension));
+    extensions.forEach((extension, lineNumber) ->
+        found.add(file == null ? extension : "line " + lineNumber + ": " + extension));
     return found;
   }
 
@@ -241,18 +240,17 @@ final class JaasParser {
   private String expandProperties(String value) {
     return PROPERTY
         .matcher(value)
-        .replaceAll(
-            reference -> {
-              String name = reference.group(1);
-              String property =
-                  name.isEmpty()
-                      ? null
-                      : System.getProperty(name.equals("/") ? "file.separator" : name);
-              if (property == null) {
-                throw error("a value refers to a system property that is not set");
-              }
-              return Matcher.quoteReplacement(property);
-            });
+        .replaceAll(reference -> {
+          String name = reference.group(1);
+          String property =
+              name.isEmpty()
+                  ? null
+                  : System.getProperty(name.equals("/") ? "file.separator" : name);
+          if (property == null) {
+            throw error("a value refers to a system property that is not set");
+          }
+          return Matcher.quoteReplacement(property);
+        });
   }
 
   private boolean isAtQuote() {

@@ -197,12 +197,11 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     for (Module module : modules) {
       module
           .options()
-          .forEach(
-              (key, value) -> {
-                if (key.startsWith("user_")) {
-                  users.put(key.substring("user_".length()), value);
-                }
-              });
+          .forEach((key, value) -> {
+            if (key.startsWith("user_")) {
+              users.put(key.substring("user_".length()), value);
+            }
+          });
     }
     return users;
   }

@@ -63,15 +63,14 @@ public final class KerberosClientLogin implements SaslClientLogin {
     KerberosSubject subject = subject();
     KerberosName server = serverPrincipalForHost.apply(host);
     @Nullable SaslClient client =
-        subject.call(
-            () ->
-                Sasl.createSaslClient(
-                    new String[] {NAME},
-                    subject.principal(),
-                    server.service(),
-                    server.host(),
-                    Map.of(),
-                    callbacks -> {}));
+        subject.call(() ->
+            Sasl.createSaslClient(
+                new String[] {NAME},
+                subject.principal(),
+                server.service(),
+                server.host(),
+                Map.of(),
+                callbacks -> {}));
     if (client == null) {
       throw new SaslException("This JVM does not support the SASL mechanism " + NAME);
     }

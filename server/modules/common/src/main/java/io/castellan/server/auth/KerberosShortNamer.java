@@ -58,11 +58,10 @@ public final class KerberosShortNamer {
       String text =
           PARAMETER
               .matcher(format)
-              .replaceAll(
-                  parameter -> {
-                    int index = Integer.parseInt(parameter.group(1));
-                    return Matcher.quoteReplacement(index < values.length ? values[index] : "");
-                  });
+              .replaceAll(parameter -> {
+                int index = Integer.parseInt(parameter.group(1));
+                return Matcher.quoteReplacement(index < values.length ? values[index] : "");
+              });
       if (match != null && !Backtracking.match(match, text, MAX_STEPS, Matcher::matches)) {
         return null;
       }

@@ -2,11 +2,11 @@ package io.castellan.server.auth;
 
 import java.io.IOException;
 import java.security.Principal;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import javax.security.auth.Subject;
 import javax.security.auth.kerberos.KerberosTicket;
@@ -62,9 +62,8 @@ record KerberosSubject(Subject subject, String principal) {
       throws LoginException {
     List<AppConfigurationEntry> modules =
         Stream.of(section.configuration().getAppConfigurationEntry(section.name()))
-            .filter(
-                module ->
-                    !module.getLoginModuleName().matches("org\\.apache\\.(kafka|zookeeper)\\..*"))
+            .filter(module ->
+                !module.getLoginModuleName().matches("org\\.apache\\.(kafka|zookeeper)\\..*"))
             .toList();
     if (modules.isEmpty()) {
       throw new LoginException("it has no Krb5LoginModule");
@@ -78,11 +77,10 @@ record KerberosSubject(Subject subject, String principal) {
   boolean hasTicketFor(Duration time) {
     Instant requiredUntil = Instant.now().plus(time);
     return subject.getPrivateCredentials(KerberosTicket.class).stream()
-        .anyMatch(
-            ticket ->
-                !ticket.isDestroyed()
-                    && ticket.getServer().getName().startsWith(TGT_PREFIX)
-                    && ticket.getEndTime().toInstant().isAfter(requiredUntil));
+        .anyMatch(ticket ->
+            !ticket.isDestroyed()
+                && ticket.getServer().getName().startsWith(TGT_PREFIX)
+                && ticket.getEndTime().toInstant().isAfter(requiredUntil));
   }
 
   /** Runs an action that needs the subject's keys or tickets. */

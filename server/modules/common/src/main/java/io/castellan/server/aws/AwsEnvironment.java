@@ -26,10 +26,9 @@ public final class AwsEnvironment {
     return SdkSystemSetting.AWS_REGION
         .getStringValue()
         .filter(name -> !name.isBlank())
-        .or(
-            () ->
-                Optional.ofNullable(System.getenv("AWS_DEFAULT_REGION"))
-                    .filter(name -> !name.isBlank()))
+        .or(() ->
+            Optional.ofNullable(System.getenv("AWS_DEFAULT_REGION"))
+                .filter(name -> !name.isBlank()))
         .or(() -> regionOfProfile(profile));
   }
 

@@ -110,13 +110,12 @@ final class MskCredentials {
     }
     return StsAssumeRoleCredentialsProvider.builder()
         .stsClient(sts.build())
-        .refreshRequest(
-            request ->
-                request
-                    .roleArn(jaas.option(ROLE))
-                    .roleSessionName(
-                        requireNonNullElse(jaas.option("awsRoleSessionName"), SESSION_NAME))
-                    .externalId(jaas.option("awsRoleExternalId")))
+        .refreshRequest(request ->
+            request
+                .roleArn(jaas.option(ROLE))
+                .roleSessionName(
+                    requireNonNullElse(jaas.option("awsRoleSessionName"), SESSION_NAME))
+                .externalId(jaas.option("awsRoleExternalId")))
         .build();
   }
 

@@ -72,16 +72,14 @@ public final class MskIamLogin implements SaslClientLogin {
     if (mechanism.equals(KafkaClientSecurityConfig.IAM_MECHANISM)) {
       var signed = presign(host, region).rawQueryParameters();
       return new Exchange(
-          JsonFactories.writeObject(
-              json -> {
-                json.writeStringField("version", VERSION);
-                json.writeStringField("host", host);
-                json.writeStringField("user-agent", USER_AGENT);
-                for (var each : signed.entrySet()) {
-                  json.writeStringField(
-                      each.getKey().toLowerCase(Locale.ROOT), each.getValue().get(0));
-                }
-              }));
+          JsonFactories.writeObject(json -> {
+            json.writeStringField("version", VERSION);
+            json.writeStringField("host", host);
+            json.writeStringField("user-agent", USER_AGENT);
+            for (var each : signed.entrySet()) {
+              json.writeStringField(each.getKey().toLowerCase(Locale.ROOT), each.getValue().get(0));
+            }
+          }));
     }
     String url =
         presign("kafka." + region + ".amazonaws.com", region).getUri()
@@ -99,12 +97,9 @@ public final class MskIamLogin implements SaslClientLogin {
             || Region.regions().contains(Region.of(name.group(1))))) {
       return name.group(1);
     }
-    return defaultRegion.orElseThrow(
-        () ->
-            new SaslException(
-                "the IAM login needs a region, and the name "
-                    + host
-                    + " has none. Set AWS_REGION"));
+    return defaultRegion.orElseThrow(() ->
+        new SaslException(
+            "the IAM login needs a region, and the name " + host + " has none. Set AWS_REGION"));
   }
 
   private SdkHttpRequest presign(String host, String region) throws SaslException {
@@ -117,16 +112,15 @@ public final class MskIamLogin implements SaslClientLogin {
             .build();
     AwsCredentials identity = credentials.get();
     return AwsV4HttpSigner.create()
-        .sign(
-            request ->
-                request
-                    .identity(identity)
-                    .request(connect)
-                    .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "kafka-cluster")
-                    .putProperty(AwsV4HttpSigner.REGION_NAME, region)
-                    .putProperty(AwsV4HttpSigner.AUTH_LOCATION, AuthLocation.QUERY_STRING)
-                    .putProperty(AwsV4HttpSigner.EXPIRATION_DURATION, VALIDITY)
-                    .putProperty(AwsV4HttpSigner.SIGNING_CLOCK, clock))
+        .sign(request ->
+            request
+                .identity(identity)
+                .request(connect)
+                .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "kafka-cluster")
+                .putProperty(AwsV4HttpSigner.REGION_NAME, region)
+                .putProperty(AwsV4HttpSigner.AUTH_LOCATION, AuthLocation.QUERY_STRING)
+                .putProperty(AwsV4HttpSigner.EXPIRATION_DURATION, VALIDITY)
+                .putProperty(AwsV4HttpSigner.SIGNING_CLOCK, clock))
         .request();
   }
 

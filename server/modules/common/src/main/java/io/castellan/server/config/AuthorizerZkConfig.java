@@ -45,13 +45,12 @@ public final class AuthorizerZkConfig {
    */
   public static @Nullable ZooKeeperConnect of(Settings settings, ZooKeeperConnect broker) {
     Map<String, String> overrides = new HashMap<>();
-    KEYS.forEach(
-        (name, overridden) -> {
-          String value = settings.originals().get(name);
-          if (value != null) {
-            overrides.put(overridden, value);
-          }
-        });
+    KEYS.forEach((name, overridden) -> {
+      String value = settings.originals().get(name);
+      if (value != null) {
+        overrides.put(overridden, value);
+      }
+    });
     if (overrides.isEmpty()) {
       return null;
     }

@@ -249,36 +249,35 @@ public final class ConfluentRegistryKeys {
 
   private void readRest() {
     List<String> ignored = new ArrayList<>();
-    unread.forEach(
-        (key, value) -> {
-          if (key.startsWith("metadata.encoder.") && value.matches(SHIPPED_SECRET)) {
-            ignored.add(sourceOf.apply(key));
-          } else if (key.startsWith("metadata.encoder.") && key.endsWith("secret")) {
-            throw new ConfigException(
-                sourceOf.apply(key)
-                    + ": the registry cannot encrypt metadata, and would store sensitive properties as plain text. If no schema has any, remove this setting");
-          } else if (restrictsAccess(key, value)) {
-            throw new ConfigException(
-                sourceOf.apply(key)
-                    + ": this access control is not supported, and the registry would run without it. In a broker, the registry checks the"
-                    + " users and ACLs of Kafka. First add its users to an advertised SASL listener, which Kafka's clients need"
-                    + " not use, and then remove this setting (docs/guide/schemas.md#replacing-basic-authentication)."
-                    + " A standalone registry has only BASIC and client certificates");
-          } else if (key.endsWith(".eligibility") && !value.equalsIgnoreCase("true")) {
-            throw new ConfigException(
-                sourceOf.apply(key)
-                    + ": every node of this registry writes, so a mirrored topic would get ids that its source also uses. Unless the topic is a mirror, remove this setting");
-          } else if (key.matches("ssl\\.client\\.auth(entication)?")
-              && value.matches("(?i)required|true")) {
-            throw new ConfigException(
-                sourceOf.apply(key)
-                    + ": client certificates need an https:// listener. Add one, or remove this setting");
-          } else if (!NEEDLESS.matcher(key).matches()
-              && !value.equalsIgnoreCase("none")
-              && !isDefault(key, value)) {
-            ignored.add(sourceOf.apply(key));
-          }
-        });
+    unread.forEach((key, value) -> {
+      if (key.startsWith("metadata.encoder.") && value.matches(SHIPPED_SECRET)) {
+        ignored.add(sourceOf.apply(key));
+      } else if (key.startsWith("metadata.encoder.") && key.endsWith("secret")) {
+        throw new ConfigException(
+            sourceOf.apply(key)
+                + ": the registry cannot encrypt metadata, and would store sensitive properties as plain text. If no schema has any, remove this setting");
+      } else if (restrictsAccess(key, value)) {
+        throw new ConfigException(
+            sourceOf.apply(key)
+                + ": this access control is not supported, and the registry would run without it. In a broker, the registry checks the"
+                + " users and ACLs of Kafka. First add its users to an advertised SASL listener, which Kafka's clients need"
+                + " not use, and then remove this setting (docs/guide/schemas.md#replacing-basic-authentication)."
+                + " A standalone registry has only BASIC and client certificates");
+      } else if (key.endsWith(".eligibility") && !value.equalsIgnoreCase("true")) {
+        throw new ConfigException(
+            sourceOf.apply(key)
+                + ": every node of this registry writes, so a mirrored topic would get ids that its source also uses. Unless the topic is a mirror, remove this setting");
+      } else if (key.matches("ssl\\.client\\.auth(entication)?")
+          && value.matches("(?i)required|true")) {
+        throw new ConfigException(
+            sourceOf.apply(key)
+                + ": client certificates need an https:// listener. Add one, or remove this setting");
+      } else if (!NEEDLESS.matcher(key).matches()
+          && !value.equalsIgnoreCase("none")
+          && !isDefault(key, value)) {
+        ignored.add(sourceOf.apply(key));
+      }
+    });
     if (!ignored.isEmpty()) {
       warn.accept(String.join(", ", ignored) + ": without effect on this schema registry");
     }

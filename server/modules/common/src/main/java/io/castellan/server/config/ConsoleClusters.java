@@ -67,20 +67,18 @@ public final class ConsoleClusters {
     }
     ConsoleConfig root = ConsoleConfig.standalone(rootEntries, brokers, zooKeeper);
     List<ConsoleConfig> clusters = new ArrayList<>();
-    files.forEach(
-        (name, file) -> {
-          if (name.equals(root.clusterName())) {
-            throw new ConfigException("--cluster: two clusters are named " + name);
-          }
-          Map<String, String> values = ConfigFile.ofKafka(file).values();
-          try {
-            clusters.add(
-                cluster(
-                    name, file, ConfigProviderResolver.resolve(values, System.getenv()), entries));
-          } catch (ConfigException e) {
-            throw new ConfigException("cluster " + name + " (" + file + "): " + e.getMessage());
-          }
-        });
+    files.forEach((name, file) -> {
+      if (name.equals(root.clusterName())) {
+        throw new ConfigException("--cluster: two clusters are named " + name);
+      }
+      Map<String, String> values = ConfigFile.ofKafka(file).values();
+      try {
+        clusters.add(
+            cluster(name, file, ConfigProviderResolver.resolve(values, System.getenv()), entries));
+      } catch (ConfigException e) {
+        throw new ConfigException("cluster " + name + " (" + file + "): " + e.getMessage());
+      }
+    });
     return root.withClusters(clusters);
   }
 
@@ -105,14 +103,13 @@ public final class ConsoleClusters {
     if (brokers.isEmpty()) {
       ConsoleAlertConfig.removeReceivers(entries);
     }
-    values.forEach(
-        (key, value) -> {
-          if (LISTENER_KEYS.matcher(key).matches() || key.equals(ConsoleConfig.CLUSTER_NAME)) {
-            throw new ConfigException(key + " can be set only on the command line");
-          } else if (key.startsWith("castellan.") && !PROFILE_KEYS.contains(key)) {
-            entries.put(key, value);
-          }
-        });
+    values.forEach((key, value) -> {
+      if (LISTENER_KEYS.matcher(key).matches() || key.equals(ConsoleConfig.CLUSTER_NAME)) {
+        throw new ConfigException(key + " can be set only on the command line");
+      } else if (key.startsWith("castellan.") && !PROFILE_KEYS.contains(key)) {
+        entries.put(key, value);
+      }
+    });
     entries.put(ConsoleConfig.CLUSTER_NAME, name);
     if (ConsoleConfig.settings(defaults).getBoolean(READ_ONLY)) {
       entries.put(READ_ONLY, "true");

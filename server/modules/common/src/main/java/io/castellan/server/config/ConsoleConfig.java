@@ -429,12 +429,11 @@ public record ConsoleConfig(
     }
     Map<String, String> client = clientProperties();
     Map<String, String> keys = new TreeMap<>();
-    client.forEach(
-        (key, value) -> {
-          if (key.startsWith(prefix + "ssl.")) {
-            keys.put(key.substring(prefix.length()), value);
-          }
-        });
+    client.forEach((key, value) -> {
+      if (key.startsWith(prefix + "ssl.")) {
+        keys.put(key.substring(prefix.length()), value);
+      }
+    });
     return keys.isEmpty() || !client.getOrDefault(urlKey, "").contains(url.authority())
         ? null
         : KafkaClientSecurityConfig.readTls(keys);

@@ -77,11 +77,10 @@ public record ConsoleKafkaConnectionConfig(
     }
     List<String> mechanisms =
         LOGIN_MECHANISMS.stream()
-            .filter(
-                name ->
-                    chosen.isEmpty()
-                        ? name.equals(configured.mechanism())
-                        : chosen.stream().anyMatch(name::equalsIgnoreCase))
+            .filter(name ->
+                chosen.isEmpty()
+                    ? name.equals(configured.mechanism())
+                    : chosen.stream().anyMatch(name::equalsIgnoreCase))
             .toList();
     return fromCommandConfig(settings, configured, null, bootstrapServers, mechanisms, true);
   }
@@ -137,14 +136,13 @@ public record ConsoleKafkaConnectionConfig(
       return names.stream()
           .filter(configured::equalsIgnoreCase)
           .findFirst()
-          .orElseThrow(
-              () ->
-                  new ConfigException(
-                      LISTENER_NAME
-                          + ": "
-                          + configured
-                          + " is not an advertised listener. Use one of "
-                          + names));
+          .orElseThrow(() ->
+              new ConfigException(
+                  LISTENER_NAME
+                      + ": "
+                      + configured
+                      + " is not an advertised listener. Use one of "
+                      + names));
     }
     for (String name : names) {
       ListenerSecurity security = Objects.requireNonNull(listeners.security().get(name));

@@ -67,12 +67,11 @@ public record ConsoleMailConfig(
     Map<String, String> entries = new TreeMap<>();
     settings
         .originals()
-        .forEach(
-            (key, value) -> {
-              if (key.startsWith(PREFIX + "ssl.")) {
-                entries.put(key.substring(PREFIX.length()), value);
-              }
-            });
+        .forEach((key, value) -> {
+          if (key.startsWith(PREFIX + "ssl.")) {
+            entries.put(key.substring(PREFIX.length()), value);
+          }
+        });
     return KafkaClientSecurityConfig.readTls(entries);
   }
 

@@ -97,12 +97,11 @@ public record CruiseControlSettings(
   private static <T> T readClient(
       Map<String, String> keys, Function<Map<String, String>, T> reader) {
     Map<String, String> client = new TreeMap<>();
-    keys.forEach(
-        (key, value) -> {
-          if (key.startsWith(CLIENT_PREFIX)) {
-            client.put(key.substring(CLIENT_PREFIX.length()), value);
-          }
-        });
+    keys.forEach((key, value) -> {
+      if (key.startsWith(CLIENT_PREFIX)) {
+        client.put(key.substring(CLIENT_PREFIX.length()), value);
+      }
+    });
     try {
       return reader.apply(client);
     } catch (ConfigException e) {

@@ -56,9 +56,8 @@ public final class InitialScramUsers {
   /** Formats user names and passwords as the value of {@code castellan.initial.scram.users}. */
   public static String format(Map<String, String> passwords) {
     StringJoiner text = new StringJoiner(",");
-    passwords.forEach(
-        (user, password) ->
-            text.add(URLEncoder.encode(user, UTF_8) + "=" + URLEncoder.encode(password, UTF_8)));
+    passwords.forEach((user, password) ->
+        text.add(URLEncoder.encode(user, UTF_8) + "=" + URLEncoder.encode(password, UTF_8)));
     return text.toString();
   }
 

@@ -116,25 +116,24 @@ public final class Kafka4Keys {
    */
   static Map<String, String> tolerate(Map<String, String> entries, Consumer<String> onWarning) {
     Map<String, String> kept = new TreeMap<>(entries);
-    entries.forEach(
-        (name, text) -> {
-          ConfigKey key = ConfigTable.broker().find(name);
-          if (key != null && (LISTS.contains(name) || key.type() == ValueType.LIST)) {
-            List<String> elements = ListenerSettings.split(text);
-            Set<String> distinct = new LinkedHashSet<>(elements);
-            if (distinct.size() < elements.size()) {
-              kept.put(name, String.join(",", distinct));
-              onWarning.accept(name + " has a repeated element, which is ignored");
-            }
-          } else if (key != null && isRemoved(key)) {
-            try {
-              key.parse(text);
-            } catch (ConfigException e) {
-              kept.remove(name);
-              onWarning.accept(e.getMessage() + ". The key is ignored, as in Apache Kafka 4");
-            }
-          }
-        });
+    entries.forEach((name, text) -> {
+      ConfigKey key = ConfigTable.broker().find(name);
+      if (key != null && (LISTS.contains(name) || key.type() == ValueType.LIST)) {
+        List<String> elements = ListenerSettings.split(text);
+        Set<String> distinct = new LinkedHashSet<>(elements);
+        if (distinct.size() < elements.size()) {
+          kept.put(name, String.join(",", distinct));
+          onWarning.accept(name + " has a repeated element, which is ignored");
+        }
+      } else if (key != null && isRemoved(key)) {
+        try {
+          key.parse(text);
+        } catch (ConfigException e) {
+          kept.remove(name);
+          onWarning.accept(e.getMessage() + ". The key is ignored, as in Apache Kafka 4");
+        }
+      }
+    });
     return kept;
   }
 

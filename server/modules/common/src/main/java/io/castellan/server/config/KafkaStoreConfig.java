@@ -41,10 +41,9 @@ public record KafkaStoreConfig(
     // Only this empty value means something: it turns host name verification off.
     client
         .entrySet()
-        .removeIf(
-            key ->
-                key.getValue().isBlank()
-                    && !key.getKey().equals("ssl.endpoint.identification.algorithm"));
+        .removeIf(key ->
+            key.getValue().isBlank()
+                && !key.getKey().equals("ssl.endpoint.identification.algorithm"));
     client.remove("ssl.client.auth"); // A server's key, which clients ignore.
     List<String> urls =
         Stream.of(client.getOrDefault(SERVERS, "").split("[,\\s]+"))

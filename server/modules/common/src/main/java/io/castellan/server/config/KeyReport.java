@@ -90,15 +90,14 @@ public record KeyReport(
     }
     listeners
         .security()
-        .forEach(
-            (name, security) -> {
-              TlsSettings tls = security.tls();
-              if (tls != null
-                  && KafkaTlsConfigReader.ignoresClientAuth(
-                      new PerListenerConfigResolver(settings, name), tls)) {
-                add(withoutEffect, KeyEffect.NOT_WITH_SASL, "ssl.client.auth for " + name);
-              }
-            });
+        .forEach((name, security) -> {
+          TlsSettings tls = security.tls();
+          if (tls != null
+              && KafkaTlsConfigReader.ignoresClientAuth(
+                  new PerListenerConfigResolver(settings, name), tls)) {
+            add(withoutEffect, KeyEffect.NOT_WITH_SASL, "ssl.client.auth for " + name);
+          }
+        });
     unknown.addAll(OverriddenKeys.ofBroker(settings, listeners));
     return new KeyReport(withoutEffect, unknown, settings.diagnostics().warnings());
   }
@@ -135,9 +134,8 @@ public record KeyReport(
    */
   public List<String> withoutEffectLines() {
     List<String> lines = new ArrayList<>();
-    withoutEffect.forEach(
-        (effect, names) ->
-            lines.add("no effect: " + String.join(", ", names) + " (" + effect.reason() + ")"));
+    withoutEffect.forEach((effect, names) ->
+        lines.add("no effect: " + String.join(", ", names) + " (" + effect.reason() + ")"));
     return lines;
   }
 }

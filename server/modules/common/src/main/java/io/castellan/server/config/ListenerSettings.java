@@ -129,11 +129,10 @@ public record ListenerSettings(
     if (!settings.isSet("advertised.host.name") && !settings.isSet("advertised.port")) {
       // A wildcard address is advertised as this machine's host name.
       return listeners.stream()
-          .map(
-              e ->
-                  e.host().equals("0.0.0.0") || e.host().equals("::")
-                      ? new Endpoint(e.name(), "", e.port())
-                      : e)
+          .map(e ->
+              e.host().equals("0.0.0.0") || e.host().equals("::")
+                  ? new Endpoint(e.name(), "", e.port())
+                  : e)
           .toList();
     }
     Endpoint first = listeners.get(0);

@@ -39,18 +39,15 @@ public record Membership(
   private static Membership of(Map<String, String> entries, boolean mayShareOnePort) {
     Map<Long, ServerLine> byId = new TreeMap<>();
     new TreeMap<>(entries)
-        .forEach(
-            (key, value) -> {
-              if (key.startsWith(SERVER)) {
-                ServerLine server = ServerLine.parse(key, value.trim(), mayShareOnePort);
-                if (byId.put(server.id(), server) != null) {
-                  throw new ConfigException(
-                      SERVER
-                          + server.id()
-                          + " is defined more than once. Remove the duplicate line");
-                }
-              }
-            });
+        .forEach((key, value) -> {
+          if (key.startsWith(SERVER)) {
+            ServerLine server = ServerLine.parse(key, value.trim(), mayShareOnePort);
+            if (byId.put(server.id(), server) != null) {
+              throw new ConfigException(
+                  SERVER + server.id() + " is defined more than once. Remove the duplicate line");
+            }
+          }
+        });
     return new Membership(
         0, List.copyOf(byId.values()), groups(entries, byId), weights(entries, byId));
   }
@@ -144,22 +141,21 @@ public record Membership(
   private static Map<Long, Long> weights(Map<String, String> entries, Map<Long, ServerLine> byId) {
     Map<Long, Long> weights = new HashMap<>();
     byId.keySet().forEach(id -> weights.put(id, 1L));
-    entries.forEach(
-        (key, value) -> {
-          if (key.startsWith(WEIGHT)) {
-            long weight = number(key, value.trim());
-            if (weight < 0 || weight > Integer.MAX_VALUE) {
-              // The upper limit ensures that a sum of weights cannot overflow.
-              throw new ConfigException(
-                  key
-                      + ": "
-                      + weight
-                      + " is out of range. A weight must be from 0 to "
-                      + Integer.MAX_VALUE);
-            }
-            weights.put(number(key, key.substring(WEIGHT.length())), weight);
-          }
-        });
+    entries.forEach((key, value) -> {
+      if (key.startsWith(WEIGHT)) {
+        long weight = number(key, value.trim());
+        if (weight < 0 || weight > Integer.MAX_VALUE) {
+          // The upper limit ensures that a sum of weights cannot overflow.
+          throw new ConfigException(
+              key
+                  + ": "
+                  + weight
+                  + " is out of range. A weight must be from 0 to "
+                  + Integer.MAX_VALUE);
+        }
+        weights.put(number(key, key.substring(WEIGHT.length())), weight);
+      }
+    });
     return Map.copyOf(weights);
   }
 

@@ -116,14 +116,13 @@ final class OverriddenKeys {
         continue;
       }
       TreeSet<String> winners = new TreeSet<>();
-      listeners.forEach(
-          (name, security) -> {
-            if (key.startsWith("ssl.") ? security.tls() != null : security.sasl() != null) {
-              PerListenerConfigResolver keys = new PerListenerConfigResolver(settings, name);
-              boolean differs = !Objects.equals(keys.text(key), settings.text(key));
-              winners.add(differs ? keys.effectiveKey(key) : key);
-            }
-          });
+      listeners.forEach((name, security) -> {
+        if (key.startsWith("ssl.") ? security.tls() != null : security.sasl() != null) {
+          PerListenerConfigResolver keys = new PerListenerConfigResolver(settings, name);
+          boolean differs = !Objects.equals(keys.text(key), settings.text(key));
+          winners.add(differs ? keys.effectiveKey(key) : key);
+        }
+      });
       if (!winners.isEmpty() && !winners.contains(key)) {
         add(key, String.join(" and ", winners));
       }

@@ -113,12 +113,10 @@ public record SchemaRegistryConfig(
     }
     return new SchemaRegistryConfig(
         urls.stream()
-            .map(
-                url ->
-                    new Listener(
-                        ConsoleConfig.parseAddress(
-                            LISTENER, url.replaceFirst("^https?://", ""), 8081),
-                        url.startsWith("https://") ? tls : null))
+            .map(url ->
+                new Listener(
+                    ConsoleConfig.parseAddress(LISTENER, url.replaceFirst("^https?://", ""), 8081),
+                    url.startsWith("https://") ? tls : null))
             .toList(),
         new Cors(
             settings.getList(PREFIX + "cors.origins"),
@@ -153,14 +151,12 @@ public record SchemaRegistryConfig(
               + listeners.keySet());
     }
     return listeners.entrySet().stream()
-        .filter(
-            listener ->
-                !ConsoleKafkaConnectionConfig.loginMechanisms(listener.getValue()).isEmpty())
-        .filter(
-            listener ->
-                chosen == null
-                    ? !ConsoleKafkaConnectionConfig.requiresCertificate(listener.getValue())
-                    : chosen.equalsIgnoreCase(listener.getKey()))
+        .filter(listener ->
+            !ConsoleKafkaConnectionConfig.loginMechanisms(listener.getValue()).isEmpty())
+        .filter(listener ->
+            chosen == null
+                ? !ConsoleKafkaConnectionConfig.requiresCertificate(listener.getValue())
+                : chosen.equalsIgnoreCase(listener.getKey()))
         .map(Map.Entry::getKey)
         .toList();
   }

@@ -144,15 +144,13 @@ public record SocketLimits(
     Map<String, Integer> byListener = new TreeMap<>();
     settings
         .originals()
-        .forEach(
-            (name, text) -> {
-              String listener = Settings.listenerOf(name);
-              if (listener != null && Settings.withoutListener(name).equals(key)) {
-                byListener.put(
-                    listener.toUpperCase(Locale.ROOT),
-                    ((Number) settings.parse(key, text)).intValue());
-              }
-            });
+        .forEach((name, text) -> {
+          String listener = Settings.listenerOf(name);
+          if (listener != null && Settings.withoutListener(name).equals(key)) {
+            byListener.put(
+                listener.toUpperCase(Locale.ROOT), ((Number) settings.parse(key, text)).intValue());
+          }
+        });
     return Map.copyOf(byListener);
   }
 

@@ -63,12 +63,11 @@ public final class TieredStorageSettings {
     Map<String, String> keys = new TreeMap<>();
     broker
         .originals()
-        .forEach(
-            (name, value) -> {
-              if (name.startsWith(prefix)) {
-                keys.put(name.substring(prefix.length()), value);
-              }
-            });
+        .forEach((name, value) -> {
+          if (name.startsWith(prefix)) {
+            keys.put(name.substring(prefix.length()), value);
+          }
+        });
     return keys;
   }
 

@@ -261,18 +261,17 @@ public record TopicConfig(
    */
   public static Map<String, String> usable(Map<String, String> stored, Consumer<String> onProblem) {
     Map<String, String> usable = new TreeMap<>();
-    stored.forEach(
-        (name, text) -> {
-          ConfigKey key = ConfigTable.topic().find(name);
-          if (key != null) {
-            try {
-              key.parse(text);
-              usable.put(name, text);
-            } catch (ConfigException e) {
-              onProblem.accept(e.getMessage());
-            }
-          }
-        });
+    stored.forEach((name, text) -> {
+      ConfigKey key = ConfigTable.topic().find(name);
+      if (key != null) {
+        try {
+          key.parse(text);
+          usable.put(name, text);
+        } catch (ConfigException e) {
+          onProblem.accept(e.getMessage());
+        }
+      }
+    });
     return usable;
   }
 

@@ -44,23 +44,20 @@ public final class UnsupportedPluginCheck {
   public static void reject(Settings settings) {
     settings
         .originals()
-        .forEach(
-            (name, text) -> {
-              String consequence = CONSEQUENCE_BY_KEY.get(Settings.withoutListener(name));
-              if (consequence != null
-                  && !text.isBlank()
-                  && !BUILT_IN_CLASSES.contains(text.trim())) {
-                throw new ConfigException(
-                        name
-                            + ": "
-                            + text
-                            + " is not supported. Castellan cannot load Apache Kafka plugins, and"
-                            + " ignoring this one would "
-                            + consequence
-                            + ". Remove the key to run without it")
-                    .forPlugin(name);
-              }
-            });
+        .forEach((name, text) -> {
+          String consequence = CONSEQUENCE_BY_KEY.get(Settings.withoutListener(name));
+          if (consequence != null && !text.isBlank() && !BUILT_IN_CLASSES.contains(text.trim())) {
+            throw new ConfigException(
+                    name
+                        + ": "
+                        + text
+                        + " is not supported. Castellan cannot load Apache Kafka plugins, and"
+                        + " ignoring this one would "
+                        + consequence
+                        + ". Remove the key to run without it")
+                .forPlugin(name);
+          }
+        });
   }
 
   /**

@@ -53,14 +53,13 @@ record ZkAuthProviders(Set<String> schemes, Set<String> superUsers) {
     Set<String> superUsers = new TreeSet<>();
     settings
         .originals()
-        .forEach(
-            (key, value) -> {
-              if (key.startsWith(PREFIX)) {
-                schemes.add(scheme(key, value));
-              } else if (key.equals(SUPER_USER) || key.startsWith(SUPER_USER + ".")) {
-                superUsers.add(value);
-              }
-            });
+        .forEach((key, value) -> {
+          if (key.startsWith(PREFIX)) {
+            schemes.add(scheme(key, value));
+          } else if (key.equals(SUPER_USER) || key.startsWith(SUPER_USER + ".")) {
+            superUsers.add(value);
+          }
+        });
     if (acceptsTls(settings)) {
       schemes.add(X509);
     }

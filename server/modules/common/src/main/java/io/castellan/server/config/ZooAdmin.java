@@ -57,10 +57,8 @@ public record ZooAdmin(
   static ZooAdmin of(Settings settings) {
     boolean adminKeySet =
         settings.originals().keySet().stream()
-            .anyMatch(
-                name ->
-                    name.startsWith(PREFIX)
-                        && settings.table().get(name).effect() == KeyEffect.OBEYED);
+            .anyMatch(name ->
+                name.startsWith(PREFIX) && settings.table().get(name).effect() == KeyEffect.OBEYED);
     return new ZooAdmin(
         adminKeySet && settings.getBoolean("zookeeper.admin.enableServer"),
         settings.getText("zookeeper.admin.serverAddress"),

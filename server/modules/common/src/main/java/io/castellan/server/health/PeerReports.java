@@ -62,18 +62,17 @@ public record PeerReports(Map<Long, PeerReport> byId) {
   /** Returns a line for each node, with fields that are separated by tabs. */
   public String text() {
     return all().stream()
-        .map(
-            report ->
-                String.join(
-                    "\t",
-                    "id=" + report.id(),
-                    "connected=" + report.isConnected(),
-                    "unreachable_brokers=" + join(report.unreachableBrokers()),
-                    "unreachable_voters=" + join(report.unreachableVoters()),
-                    "refusing_voters=" + join(report.refusingVoters()),
-                    "silent_followers=" + join(report.silentFollowers()),
-                    "min_isr=" + report.minIsr(),
-                    "fault=" + report.fault().replaceAll("\\s", " ") + "\n"))
+        .map(report ->
+            String.join(
+                "\t",
+                "id=" + report.id(),
+                "connected=" + report.isConnected(),
+                "unreachable_brokers=" + join(report.unreachableBrokers()),
+                "unreachable_voters=" + join(report.unreachableVoters()),
+                "refusing_voters=" + join(report.refusingVoters()),
+                "silent_followers=" + join(report.silentFollowers()),
+                "min_isr=" + report.minIsr(),
+                "fault=" + report.fault().replaceAll("\\s", " ") + "\n"))
         .collect(Collectors.joining());
   }
 
@@ -91,17 +90,16 @@ public record PeerReports(Map<Long, PeerReport> byId) {
     String minIsr = fields.getOrDefault("min_isr", "");
     return ids(fields.getOrDefault("id", "")).stream()
         .limit(1)
-        .map(
-            id ->
-                new PeerReport(
-                    id,
-                    !"false".equals(fields.get("connected")),
-                    ids(fields.getOrDefault("unreachable_brokers", "")),
-                    ids(fields.getOrDefault("unreachable_voters", "")),
-                    ids(fields.getOrDefault("refusing_voters", "")),
-                    ids(fields.getOrDefault("silent_followers", "")),
-                    fields.getOrDefault("fault", ""),
-                    minIsr.matches("\\d{1,9}") ? Integer.parseInt(minIsr) : 0));
+        .map(id ->
+            new PeerReport(
+                id,
+                !"false".equals(fields.get("connected")),
+                ids(fields.getOrDefault("unreachable_brokers", "")),
+                ids(fields.getOrDefault("unreachable_voters", "")),
+                ids(fields.getOrDefault("refusing_voters", "")),
+                ids(fields.getOrDefault("silent_followers", "")),
+                fields.getOrDefault("fault", ""),
+                minIsr.matches("\\d{1,9}") ? Integer.parseInt(minIsr) : 0));
   }
 
   private static String join(Set<Long> ids) {

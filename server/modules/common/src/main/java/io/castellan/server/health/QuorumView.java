@@ -20,10 +20,9 @@ public record QuorumView(DescribeQuorum.Response.Partition quorum) {
         .flatMap(topic -> topic.partitions().stream())
         .filter(quorum -> !quorum.currentVoters().isEmpty())
         .map(QuorumView::new)
-        .map(
-            view ->
-                StopRule.majority(
-                    node, view.quorum.leaderId(), view.voters(), view.caughtUpVoters(), reports))
+        .map(view ->
+            StopRule.majority(
+                node, view.quorum.leaderId(), view.voters(), view.caughtUpVoters(), reports))
         .findFirst()
         .orElse(
             StopVerdict.unknown(

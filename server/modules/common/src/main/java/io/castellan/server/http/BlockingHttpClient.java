@@ -49,8 +49,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Apache HttpCore, the lower layer of Apache HttpClient, speaks HTTP on sockets that are opened
  * here or by the caller. The upper layer would log credentials at DEBUG, a level that the test
- * kit's users control. The JDK's {@code HttpClient} rejects host names with an underscore, and takes
- * no socket from its caller.
+ * kit's users control. The JDK's {@code HttpClient} rejects host names with an underscore, and
+ * takes no socket from its caller.
  */
 public final class BlockingHttpClient implements AutoCloseable {
   private static final int MAX_LINE_BYTES = 64 * 1024;

@@ -52,13 +52,12 @@ final class ChunkedHttpBodyWriter {
   private ChannelPromise newChunkPromise() {
     return channel
         .newPromise()
-        .addListener(
-            written -> {
-              if (written.isSuccess()) {
-                BlockingTaskThreadPools.cpu().execute(this::writeNextChunk);
-              } else {
-                finished.tryFailure(written.cause());
-              }
-            });
+        .addListener(written -> {
+          if (written.isSuccess()) {
+            BlockingTaskThreadPools.cpu().execute(this::writeNextChunk);
+          } else {
+            finished.tryFailure(written.cause());
+          }
+        });
   }
 }

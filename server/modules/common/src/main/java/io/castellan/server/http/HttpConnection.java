@@ -311,11 +311,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       HttpResponse response,
       @Nullable String contentType,
       Map<String, ?> headers) {
-    headers.forEach(
-        (name, value) ->
-            response
-                .headers()
-                .set(name, value instanceof List<?> values ? values : List.of(value)));
+    headers.forEach((name, value) ->
+        response.headers().set(name, value instanceof List<?> values ? values : List.of(value)));
     if (contentType != null) {
       response.headers().set(HttpHeaderNames.CONTENT_TYPE, contentType);
     }
@@ -332,19 +329,18 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private void afterWrite(HttpCall requestContext, ChannelFuture written, boolean keepAlive) {
     writingResponse = true;
-    written.addListener(
-        done -> {
-          writingResponse = false;
-          requestContext.end();
-          if (!done.isSuccess()) {
-            channel.close();
-          } else if (!keepAlive) {
-            close();
-          } else if (current == requestContext) {
-            current = null;
-            processPending();
-          }
-        });
+    written.addListener(done -> {
+      writingResponse = false;
+      requestContext.end();
+      if (!done.isSuccess()) {
+        channel.close();
+      } else if (!keepAlive) {
+        close();
+      } else if (current == requestContext) {
+        current = null;
+        processPending();
+      }
+    });
   }
 
   /**

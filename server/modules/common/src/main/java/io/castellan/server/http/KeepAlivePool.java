@@ -42,11 +42,10 @@ final class KeepAlivePool {
     CompletableFuture<?> taken =
         new CompletableFuture<>().orTimeout(maxIdleMs, TimeUnit.MILLISECONDS);
     var unused =
-        taken.exceptionally(
-            expired -> {
-              RequestSocket.close(connection.tcp);
-              return null;
-            });
+        taken.exceptionally(expired -> {
+          RequestSocket.close(connection.tcp);
+          return null;
+        });
     idle.add(new Idle(connection, taken));
     if (idle.size() > capacity) {
       idle.remove(0).taken.cancel(false);

@@ -40,14 +40,13 @@ public final class BackgroundIoExecutor implements Executor {
 
   @Override
   public void execute(Runnable task) {
-    lane.execute(
-        () -> {
-          if (waiting.isEmpty()) {
-            lane.schedule(quietMs, this::runSlice);
-          }
-          waiting.add(task);
-          lastSubmitMs = lane.clock().monotonicMs();
-        });
+    lane.execute(() -> {
+      if (waiting.isEmpty()) {
+        lane.schedule(quietMs, this::runSlice);
+      }
+      waiting.add(task);
+      lastSubmitMs = lane.clock().monotonicMs();
+    });
   }
 
   private void runSlice() {

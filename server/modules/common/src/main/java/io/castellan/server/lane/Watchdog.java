@@ -81,16 +81,15 @@ public final class Watchdog {
     // While one worker waits for a disk, the others may be waiting for that one.
     boolean excused = pings.values().stream().anyMatch(ping -> ping.isWorking);
     List<Stall> stalls = new ArrayList<>();
-    pings.forEach(
-        (worker, ping) -> {
-          ping.blockedSeconds = ping.silentSeconds == 0 || excused ? 0 : ping.blockedSeconds + 1;
-          if (ping.silentSeconds >= STALLED_SECONDS) {
-            boolean isStuck =
-                ping.blockedSeconds >= STUCK_SECONDS || ping.silentSeconds >= STUCK_WORKING_SECONDS;
-            stalls.add(
-                isStuck ? 0 : stalls.size(), new Stall(worker.name(), ping.silentSeconds, isStuck));
-          }
-        });
+    pings.forEach((worker, ping) -> {
+      ping.blockedSeconds = ping.silentSeconds == 0 || excused ? 0 : ping.blockedSeconds + 1;
+      if (ping.silentSeconds >= STALLED_SECONDS) {
+        boolean isStuck =
+            ping.blockedSeconds >= STUCK_SECONDS || ping.silentSeconds >= STUCK_WORKING_SECONDS;
+        stalls.add(
+            isStuck ? 0 : stalls.size(), new Stall(worker.name(), ping.silentSeconds, isStuck));
+      }
+    });
     return stalls;
   }
 

@@ -53,25 +53,23 @@ final class LogConfigAdapter {
     Map<String, LogOutputs.Entry> loggers = new HashMap<>();
     settings
         .loggers()
-        .forEach(
-            (name, route) -> {
-              Map<Object, Consumer<ILoggingEvent>> appenders = new LinkedHashMap<>();
-              for (Output output : route.outputs()) {
-                try {
-                  Appender appender =
-                      Objects.requireNonNull(
-                          targets.computeIfAbsent(output.target(), this::create));
-                  appender.start();
-                  appenders.put(output, event -> write(output, appender, event));
-                } catch (RuntimeException e) {
-                  problems.add("cannot write a log file (" + e + ")");
-                }
-              }
-              loggers.put(
-                  name,
-                  new LogOutputs.Entry(
-                      Objects.toString(route.level(), null), appenders, route.additive()));
-            });
+        .forEach((name, route) -> {
+          Map<Object, Consumer<ILoggingEvent>> appenders = new LinkedHashMap<>();
+          for (Output output : route.outputs()) {
+            try {
+              Appender appender =
+                  Objects.requireNonNull(targets.computeIfAbsent(output.target(), this::create));
+              appender.start();
+              appenders.put(output, event -> write(output, appender, event));
+            } catch (RuntimeException e) {
+              problems.add("cannot write a log file (" + e + ")");
+            }
+          }
+          loggers.put(
+              name,
+              new LogOutputs.Entry(
+                  Objects.toString(route.level(), null), appenders, route.additive()));
+        });
     return new LogOutputs(loggers, event -> true, () -> targets.values().forEach(Appender::stop));
   }
 

@@ -41,12 +41,11 @@ final class LoggerLevels {
     Map<String, Level> levels = new HashMap<>(Map.of(LoggerLevelManager.ROOT, Level.INFO));
     outputs
         .loggers()
-        .forEach(
-            (name, logger) -> {
-              if (logger.level() != null) {
-                levels.put(name, parse(logger.level()));
-              }
-            });
+        .forEach((name, logger) -> {
+          if (logger.level() != null) {
+            levels.put(name, parse(logger.level()));
+          }
+        });
     return levels;
   }
 

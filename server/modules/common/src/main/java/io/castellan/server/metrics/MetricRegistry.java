@@ -231,13 +231,12 @@ public final class MetricRegistry {
    */
   public void onFirstRefresh(Runnable start) {
     AtomicBoolean started = new AtomicBoolean();
-    onRefresh(
-        () -> {
-          if (!started.getAndSet(true)) {
-            start.run();
-          }
-          return CompletableFuture.completedFuture(null);
-        });
+    onRefresh(() -> {
+      if (!started.getAndSet(true)) {
+        start.run();
+      }
+      return CompletableFuture.completedFuture(null);
+    });
   }
 
   /**
@@ -280,14 +279,13 @@ public final class MetricRegistry {
    * percentiles cover only recent values.
    */
   public void advanceWindowsOn(Lane lane) {
-    lane.execute(
-        () ->
-            lane.schedule(
-                WINDOW_STEP_MS,
-                () -> {
-                  sets().forEach(PerEntityMetrics::advanceWindows);
-                  advanceWindowsOn(lane);
-                }));
+    lane.execute(() ->
+        lane.schedule(
+            WINDOW_STEP_MS,
+            () -> {
+              sets().forEach(PerEntityMetrics::advanceWindows);
+              advanceWindowsOn(lane);
+            }));
   }
 
   synchronized void claim(MetricDescriptor descriptor) {

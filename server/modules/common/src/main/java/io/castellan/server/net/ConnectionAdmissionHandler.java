@@ -45,11 +45,10 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
     open.incrementAndGet();
     connection
         .closeFuture()
-        .addListener(
-            closed -> {
-              open.decrementAndGet();
-              budget.release();
-            });
+        .addListener(closed -> {
+          open.decrementAndGet();
+          budget.release();
+        });
     // Pause accepting connections before calling the throttle, not after. Once the throttle has
     // been called, another thread may resume accepting, and pausing afterwards would cancel that
     // resume.

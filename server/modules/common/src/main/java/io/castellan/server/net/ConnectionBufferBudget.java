@@ -81,11 +81,10 @@ final class ConnectionBufferBudget {
       account
           .channel
           .closeFuture()
-          .addListener(
-              closed -> {
-                accounts.remove(account);
-                totalBytes.add(-account.recordedBytes.getAndSet(0));
-              });
+          .addListener(closed -> {
+            accounts.remove(account);
+            totalBytes.add(-account.recordedBytes.getAndSet(0));
+          });
     }
     totalBytes.add(bytes - account.recordedBytes.getAndSet(bytes));
   }
@@ -191,11 +190,10 @@ final class ConnectionBufferBudget {
       try {
         channel
             .eventLoop()
-            .execute(
-                () -> {
-                  closeUnlessShrunk();
-                  enforce();
-                });
+            .execute(() -> {
+              closeUnlessShrunk();
+              enforce();
+            });
       } catch (RejectedExecutionException eventLoopEnded) {
         log.debug("Connection was closed with its event loop peer={}", channel.remoteAddress());
       }

@@ -103,12 +103,11 @@ public final class Dialer {
 
   /** Closes a connection as soon as it is open. */
   public static void close(Future<Channel> connection) {
-    connection.addListener(
-        done -> {
-          if (done.isSuccess()) {
-            connection.getNow().close();
-          }
-        });
+    connection.addListener(done -> {
+      if (done.isSuccess()) {
+        connection.getNow().close();
+      }
+    });
   }
 
   /** Opens a blocking socket without a proxy. Each address gets the whole timeout; 0 is none. */
@@ -185,15 +184,14 @@ public final class Dialer {
     void connect(SocketAddress address) {
       bootstrap
           .connect(address)
-          .addListener(
-              (ChannelFuture attempt) -> {
-                if (attempt.isSuccess()) {
-                  previous = address instanceof InetSocketAddress inet ? inet.getAddress() : null;
-                  result.setSuccess(attempt.channel());
-                } else {
-                  onFailure(attempt.cause());
-                }
-              });
+          .addListener((ChannelFuture attempt) -> {
+            if (attempt.isSuccess()) {
+              previous = address instanceof InetSocketAddress inet ? inet.getAddress() : null;
+              result.setSuccess(attempt.channel());
+            } else {
+              onFailure(attempt.cause());
+            }
+          });
     }
 
     private void onFailure(Throwable cause) {

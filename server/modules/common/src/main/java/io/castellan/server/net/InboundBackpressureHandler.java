@@ -191,17 +191,16 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     Future<?> sent =
         channel
             .writeAndFlush(Unpooled.EMPTY_BUFFER)
-            .addListener(
-                done -> {
-                  if (done.isSuccess()
-                      && hadLargeFlush
-                      && !inputClosed
-                      && channel instanceof SocketChannel socket) {
-                    linger(socket);
-                  } else {
-                    channel.close();
-                  }
-                });
+            .addListener(done -> {
+              if (done.isSuccess()
+                  && hadLargeFlush
+                  && !inputClosed
+                  && channel instanceof SocketChannel socket) {
+                linger(socket);
+              } else {
+                channel.close();
+              }
+            });
     if (!sent.isDone()) {
       closeIfStalled();
     }
@@ -270,14 +269,13 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     }
     // New tasks, because the caller may be in the middle of a request or of a flush.
     Executor loop = channel.eventLoop();
-    loop.execute(
-        () -> {
-          Runnable task = afterResponses;
-          if (task != null && (closing || (held.isEmpty() && !responsesPending.getAsBoolean()))) {
-            afterResponses = null;
-            channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sent -> loop.execute(task));
-          }
-        });
+    loop.execute(() -> {
+      Runnable task = afterResponses;
+      if (task != null && (closing || (held.isEmpty() && !responsesPending.getAsBoolean()))) {
+        afterResponses = null;
+        channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sent -> loop.execute(task));
+      }
+    });
   }
 
   /** Closes the channel immediately, without waiting to send a TLS close_notify. */

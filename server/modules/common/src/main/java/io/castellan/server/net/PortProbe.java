@@ -68,12 +68,11 @@ public final class PortProbe {
   public static CompletableFuture<Set<Long>> failing(
       Map<? extends Number, CompletableFuture<Boolean>> tests) {
     return CompletableFuture.allOf(tests.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done ->
-                tests.entrySet().stream()
-                    .filter(test -> !test.getValue().join())
-                    .map(test -> test.getKey().longValue())
-                    .collect(Collectors.toSet()));
+        .thenApply(done ->
+            tests.entrySet().stream()
+                .filter(test -> !test.getValue().join())
+                .map(test -> test.getKey().longValue())
+                .collect(Collectors.toSet()));
   }
 
   /** Like {@link #probe}, but with a connection of its own, and no limit on the DNS lookup. */
@@ -92,12 +91,11 @@ public final class PortProbe {
     Future<Channel> connection =
         new Dialer().connect(bootstrap, InetSocketAddress.createUnresolved(host, port));
     Dialer.close(connection);
-    connection.addListener(
-        done ->
-            outcome.complete(
-                done.isSuccess()
-                    ? Outcome.OPEN
-                    : Dialer.isRefusal(done.cause()) ? Outcome.REFUSED : Outcome.SILENT));
+    connection.addListener(done ->
+        outcome.complete(
+            done.isSuccess()
+                ? Outcome.OPEN
+                : Dialer.isRefusal(done.cause()) ? Outcome.REFUSED : Outcome.SILENT));
     return outcome;
   }
 }

@@ -120,16 +120,15 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
     heldByte = lastByte;
     int hold = ++holds;
     ctx.fireUserEventTriggered(ConnectionHalfCloseEvent.SUSPECTED);
-    backpressure.runAfterResponses(
-        () -> {
-          if (hold == holds && heldByte != NONE && ctx.channel().isActive()) {
-            releaseHeldByte(ctx);
-            ctx.fireChannelReadComplete();
-            if (ended) {
-              endInput(ctx);
-            }
-          }
-        });
+    backpressure.runAfterResponses(() -> {
+      if (hold == holds && heldByte != NONE && ctx.channel().isActive()) {
+        releaseHeldByte(ctx);
+        ctx.fireChannelReadComplete();
+        if (ended) {
+          endInput(ctx);
+        }
+      }
+    });
   }
 
   private void releaseHeldByte(ChannelHandlerContext ctx) {

@@ -111,8 +111,8 @@ record BoringSslParameters(List<String> protocols, List<String> cipherSuites, Li
   }
 
   /**
-   * Returns the first record that a JDK client engine sends. Nothing else tells which
-   * groups and signature schemes are enabled.
+   * Returns the first record that a JDK client engine sends. Nothing else tells which groups and
+   * signature schemes are enabled.
    */
   static ByteBuffer firstRecordOf(SSLEngine client) throws BoringSslUnusableException {
     ByteBuffer record = ByteBuffer.allocate(client.getSession().getPacketBufferSize());

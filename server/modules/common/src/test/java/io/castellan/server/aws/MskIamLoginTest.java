@@ -76,10 +76,11 @@ class MskIamLoginTest {
                   + new String(exchange.getRequestBody().readAllBytes(), UTF_8));
           byte[] body =
               """
-          <AssumeRoleResponse><AssumeRoleResult><Credentials>
-          <AccessKeyId>TEMP</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey>
-          <SessionToken>a+b/c==</SessionToken><Expiration>2200-01-01T00:00:00Z</Expiration>
-          </Credentials></AssumeRoleResult></AssumeRoleResponse>"""
+              <AssumeRoleResponse><AssumeRoleResult><Credentials>
+              <AccessKeyId>TEMP</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey>
+              <SessionToken>a+b/c==</SessionToken><Expiration>2200-01-01T00:00:00Z</Expiration>
+              </Credentials></AssumeRoleResult></AssumeRoleResponse>\
+              """
                   .getBytes(UTF_8);
           exchange.sendResponseHeaders(200, body.length);
           exchange.getResponseBody().write(body);

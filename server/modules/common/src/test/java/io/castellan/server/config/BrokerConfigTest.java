@@ -146,10 +146,9 @@ class BrokerConfigTest {
       return !parsedRecords(baseline).equals(parsedRecords(BrokerConfig.of(entries)));
     } catch (ConfigException rejected) {
       return entries.keySet().stream()
-          .anyMatch(
-              name ->
-                  name.matches(
-                      "group\\.(consumer|share|streams)\\..*|.*\\.algorithm|castellan\\.initial\\..*"));
+          .anyMatch(name ->
+              name.matches(
+                  "group\\.(consumer|share|streams)\\..*|.*\\.algorithm|castellan\\.initial\\..*"));
     }
   }
 

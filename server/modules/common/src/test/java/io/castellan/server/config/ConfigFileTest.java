@@ -207,14 +207,13 @@ class ConfigFileTest {
             "/a, ~/data", "log.dirs starts with ~",
             "${KAFKA_HOME}/data", "log.dirs contains the variable ${KAFKA_HOME}",
             "$HOME/data", "log.dirs contains the variable $HOME");
-    causes.forEach(
-        (path, cause) -> {
-          byte[] text = BROKER.replace("/srv/one,/srv/two", path).getBytes(UTF_8);
-          String message = errorMessage(() -> broker(text));
+    causes.forEach((path, cause) -> {
+      byte[] text = BROKER.replace("/srv/one,/srv/two", path).getBytes(UTF_8);
+      String message = errorMessage(() -> broker(text));
 
-          assertTrue(
-              message.startsWith(dir.resolve("server.properties") + ": line 4: " + cause), message);
-        });
+      assertTrue(
+          message.startsWith(dir.resolve("server.properties") + ": line 4: " + cause), message);
+    });
   }
 
   @Test

@@ -73,9 +73,8 @@ class OverriddenKeysTest {
 
   private static String overridden(KeyReport report) {
     return report.unknown().stream()
-        .map(
-            line ->
-                line.replaceFirst(" is ignored, because it is overridden by (.*)\\. Keep.*", "<$1"))
+        .map(line ->
+            line.replaceFirst(" is ignored, because it is overridden by (.*)\\. Keep.*", "<$1"))
         .collect(Collectors.joining(" "));
   }
 

@@ -67,14 +67,13 @@ class BlockingHttpClientTest {
   }
 
   private CompletableFuture<String> serve(Script script) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          try (Socket socket = server.accept()) {
-            return script.run(socket);
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        });
+    return CompletableFuture.supplyAsync(() -> {
+      try (Socket socket = server.accept()) {
+        return script.run(socket);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    });
   }
 
   /** Reads the head of a request, responds, and returns the head. */
@@ -220,9 +219,8 @@ class BlockingHttpClientTest {
   @ValueSource(strings = {"aaaa", "\r\nA: a", "\r\n a"})
   void headersAreBounded(String part) {
     var unused =
-        serve(
-            socket ->
-                respond(socket, "HTTP/1.1 200 OK\r\nA: a" + part.repeat(40_000) + "\r\n\r\n"));
+        serve(socket ->
+            respond(socket, "HTTP/1.1 200 OK\r\nA: a" + part.repeat(40_000) + "\r\n\r\n"));
     assertThrows(IOException.class, () -> get(client));
   }
 
@@ -230,21 +228,19 @@ class BlockingHttpClientTest {
   @ValueSource(strings = {"204 No Content", "302 Found\r\nLocation: /a\r\nContent-Length: 0"})
   void responseWithoutABodyEndsTheRequest(String head) throws Exception {
     var unused =
-        serve(
-            socket ->
-                respond(socket, "HTTP/1.1 " + head + "\r\n\r\n") + socket.getInputStream().read());
+        serve(socket ->
+            respond(socket, "HTTP/1.1 " + head + "\r\n\r\n") + socket.getInputStream().read());
     assertEquals("", get(client));
   }
 
   @Test
   void closingAbortsARequest() {
     var unused =
-        serve(
-            socket -> {
-              String head = respond(socket, "");
-              client.close();
-              return head + socket.getInputStream().read();
-            });
+        serve(socket -> {
+          String head = respond(socket, "");
+          client.close();
+          return head + socket.getInputStream().read();
+        });
     assertThrows(SocketException.class, () -> get(client));
   }
 
@@ -265,9 +261,8 @@ class BlockingHttpClientTest {
   void reusesAConnectionUntilTheClientCloses() throws Exception {
     String chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nb\r\n0\r\n\r\n";
     var heads =
-        serve(
-            socket ->
-                respond(socket, chunked) + respond(socket, OK) + socket.getInputStream().read());
+        serve(socket ->
+            respond(socket, chunked) + respond(socket, OK) + socket.getInputStream().read());
     assertEquals("b", get(reusing));
     assertEquals("body", get(reusing));
     reusing.close();

@@ -23,11 +23,10 @@ class BackgroundIoExecutorTest {
   void pausesBetweenTasksAfterRunningForSeveralMilliseconds() {
     for (int i = 0; i < 4; i++) {
       int task = i;
-      executor.execute(
-          () -> {
-            clock.advanceMs(3);
-            ran.add(task);
-          });
+      executor.execute(() -> {
+        clock.advanceMs(3);
+        ran.add(task);
+      });
     }
     advanceMs(999);
     assertEquals(List.of(), ran);

@@ -15,12 +15,11 @@ class BatchedCounterTest {
     for (int i = 0; i < 32; i++) {
       int delta = i % 4 == 0 ? -1 : 1;
       threads.add(
-          new Thread(
-              () -> {
-                for (int update = 0; update < 1000; update++) {
-                  counter.add(delta);
-                }
-              }));
+          new Thread(() -> {
+            for (int update = 0; update < 1000; update++) {
+              counter.add(delta);
+            }
+          }));
     }
     threads.forEach(Thread::start);
     for (Thread thread : threads) {

@@ -111,12 +111,11 @@ class LaneTest {
     List<Thread> producers = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       Thread producer =
-          new Thread(
-              () -> {
-                for (int n = 0; n < perThread; n++) {
-                  lane.execute(ran::countDown);
-                }
-              });
+          new Thread(() -> {
+            for (int n = 0; n < perThread; n++) {
+              lane.execute(ran::countDown);
+            }
+          });
       producer.start();
       producers.add(producer);
     }
@@ -158,10 +157,9 @@ class LaneTest {
   void stopsAndReportsFailureWhenTaskThrows() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
-    lane.execute(
-        () -> {
-          throw new IllegalStateException("broken");
-        });
+    lane.execute(() -> {
+      throw new IllegalStateException("broken");
+    });
     assertInstanceOf(IllegalStateException.class, failure.get(10, TimeUnit.SECONDS));
     assertFalse(lane.tryExecute(() -> {}));
   }
@@ -180,13 +178,12 @@ class LaneTest {
     lane.start();
     awaitIdle(lane);
     List<String> ran = new ArrayList<>();
-    lane.executeInline(
-        () -> {
-          lane.assertOwner();
-          ran.add(Thread.currentThread().getName());
-          lane.executeInline(() -> ran.add("queued behind"));
-          ran.add("first to its end");
-        });
+    lane.executeInline(() -> {
+      lane.assertOwner();
+      ran.add(Thread.currentThread().getName());
+      lane.executeInline(() -> ran.add("queued behind"));
+      ran.add("first to its end");
+    });
     assertEquals(
         List.of(Thread.currentThread().getName(), "first to its end", "queued behind"), ran);
     assertFalse(lane.isOwner());
@@ -200,11 +197,10 @@ class LaneTest {
     lane.start();
     awaitIdle(lane);
     List<String> ran = new ArrayList<>();
-    lane.executeInline(
-        () -> {
-          lane.executeOnLaneThread(() -> ran.add("waits on " + Thread.currentThread().getName()));
-          lane.executeInline(() -> ran.add("follows on " + Thread.currentThread().getName()));
-        });
+    lane.executeInline(() -> {
+      lane.executeOnLaneThread(() -> ran.add("waits on " + Thread.currentThread().getName()));
+      lane.executeInline(() -> ran.add("follows on " + Thread.currentThread().getName()));
+    });
     lane.close();
     assertEquals(List.of("waits on test", "follows on test"), ran);
   }
@@ -225,27 +221,26 @@ class LaneTest {
     for (int i = 0; i < threads; i++) {
       int producerIndex = i;
       Thread producer =
-          new Thread(
-              () -> {
-                for (int n = 0; n < perThread; n++) {
-                  int expected = n;
-                  Runnable task =
-                      () -> {
-                        if (counts[producerIndex] != expected) {
-                          throw new IllegalStateException(
-                              counts[producerIndex] + " before " + expected);
-                        }
-                        counts[producerIndex]++;
-                        counts[threads]++;
-                        ran.countDown();
-                      };
-                  if (n % 3 == 0) {
-                    lane.execute(task);
-                  } else {
-                    lane.executeInline(task);
-                  }
-                }
-              });
+          new Thread(() -> {
+            for (int n = 0; n < perThread; n++) {
+              int expected = n;
+              Runnable task =
+                  () -> {
+                    if (counts[producerIndex] != expected) {
+                      throw new IllegalStateException(
+                          counts[producerIndex] + " before " + expected);
+                    }
+                    counts[producerIndex]++;
+                    counts[threads]++;
+                    ran.countDown();
+                  };
+              if (n % 3 == 0) {
+                lane.execute(task);
+              } else {
+                lane.executeInline(task);
+              }
+            }
+          });
       producer.start();
       producers.add(producer);
     }
@@ -288,12 +283,11 @@ class LaneTest {
   void executeInlineAlsoRunsFollowUpTasksOnCallingThread() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     List<String> ran = new ArrayList<>();
-    lane.onDrained(
-        () -> {
-          if (!ran.isEmpty() && ran.size() < 3) {
-            lane.execute(() -> ran.add(Thread.currentThread().getName()));
-          }
-        });
+    lane.onDrained(() -> {
+      if (!ran.isEmpty() && ran.size() < 3) {
+        lane.execute(() -> ran.add(Thread.currentThread().getName()));
+      }
+    });
     lane.start();
     awaitIdle(lane);
     lane.executeInline(() -> ran.add(Thread.currentThread().getName()));
@@ -311,13 +305,12 @@ class LaneTest {
     CountDownLatch handedOver = new CountDownLatch(1);
     CountDownLatch second = new CountDownLatch(1);
     lane.start();
-    lane.execute(
-        () -> {
-          begun.countDown();
-          while (lane.depth() == 0 || handedOver.getCount() > 0) {
-            lane.linger(100_000);
-          }
-        });
+    lane.execute(() -> {
+      begun.countDown();
+      while (lane.depth() == 0 || handedOver.getCount() > 0) {
+        lane.linger(100_000);
+      }
+    });
     assertTrue(begun.await(60, TimeUnit.SECONDS));
     assertEquals(0, drained.get());
     lane.execute(second::countDown);
@@ -347,10 +340,9 @@ class LaneTest {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
-    lane.executeInline(
-        () -> {
-          throw new IllegalStateException("broken");
-        });
+    lane.executeInline(() -> {
+      throw new IllegalStateException("broken");
+    });
     assertInstanceOf(IllegalStateException.class, failure.get(10, TimeUnit.SECONDS));
     assertFalse(lane.tryExecute(() -> {}));
     List<String> ran = new ArrayList<>();

@@ -104,11 +104,10 @@ class WatchdogTest {
 
   private void block(Executor worker) {
     CompletableFuture<Thread> thread = new CompletableFuture<>();
-    worker.execute(
-        () -> {
-          thread.complete(Thread.currentThread());
-          release.join();
-        });
+    worker.execute(() -> {
+      thread.complete(Thread.currentThread());
+      release.join();
+    });
     Await.strictly(() -> thread.join().getState() == Thread.State.WAITING);
   }
 

@@ -15,10 +15,9 @@ class CloserTest {
   @Test
   void closesResourcesInReverseOrderEvenIfOneThrows() {
     stack.add(() -> closed.add("first"));
-    stack.add(
-        () -> {
-          throw new IOException("disk failed");
-        });
+    stack.add(() -> {
+      throw new IOException("disk failed");
+    });
     stack.add(() -> closed.add("last"));
 
     stack.close();

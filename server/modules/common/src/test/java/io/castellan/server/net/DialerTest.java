@@ -36,11 +36,10 @@ class DialerTest {
   void slowDnsLookupDoesNotBlockEventLoop() throws Exception {
     CompletableFuture<Void> dnsMayRespond = new CompletableFuture<>();
     Dialer dialer =
-        new Dialer(
-            host -> {
-              dnsMayRespond.join();
-              throw new UnknownHostException(host);
-            });
+        new Dialer(host -> {
+          dnsMayRespond.join();
+          throw new UnknownHostException(host);
+        });
     try (ServerSocket server = listen(1, FreePorts.free())) {
       Future<Channel> named = connect(dialer, "servers.test", server.getLocalPort());
       assertEquals(loopback(1), peer(connect(dialer, "127.0.0.1", server.getLocalPort())));
@@ -54,11 +53,10 @@ class DialerTest {
   void lookupThatOutlastsTheEventLoopFailsQuietly() throws Exception {
     CompletableFuture<Void> dnsMayRespond = new CompletableFuture<>();
     Dialer dialer =
-        new Dialer(
-            host -> {
-              dnsMayRespond.join();
-              throw new UnknownHostException(host);
-            });
+        new Dialer(host -> {
+          dnsMayRespond.join();
+          throw new UnknownHostException(host);
+        });
     Future<Channel> connection = connect(dialer, "servers.test", 0);
     transport.close();
     transport.eventLoops().terminationFuture().await();

@@ -21,16 +21,15 @@ class EventLoopTaskBurstThrottleTest {
       List<Integer> ran = new ArrayList<>(); // Accessed only on the event loop.
       CompletableFuture<Integer> ranBefore = new CompletableFuture<>();
       CompletableFuture<List<Integer>> all = new CompletableFuture<>();
-      loop.execute(
-          () -> {
-            for (int i = 0; i < TASKS; i++) {
-              int number = i;
-              executor.execute(() -> ran.add(number));
-            }
-            executor.execute(() -> all.complete(ran));
-            executor.flush();
-            loop.execute(() -> ranBefore.complete(ran.size()));
-          });
+      loop.execute(() -> {
+        for (int i = 0; i < TASKS; i++) {
+          int number = i;
+          executor.execute(() -> ran.add(number));
+        }
+        executor.execute(() -> all.complete(ran));
+        executor.flush();
+        loop.execute(() -> ranBefore.complete(ran.size()));
+      });
       assertEquals(EventLoopTaskBurstThrottle.BATCH, ranBefore.get(10, TimeUnit.SECONDS));
       List<Integer> order = all.get(10, TimeUnit.SECONDS);
       assertEquals(TASKS, order.size());

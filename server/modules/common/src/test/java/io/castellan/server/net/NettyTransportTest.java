@@ -30,11 +30,10 @@ class NettyTransportTest {
 
       channel
           .eventLoop()
-          .execute(
-              () -> {
-                channel.write(unflushed);
-                transport.eventLoops().shutdownGracefully(0, 1, TimeUnit.SECONDS);
-              });
+          .execute(() -> {
+            channel.write(unflushed);
+            transport.eventLoops().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+          });
 
       assertTrue(transport.eventLoops().terminationFuture().await(30, TimeUnit.SECONDS));
       assertFalse(channel.isOpen());

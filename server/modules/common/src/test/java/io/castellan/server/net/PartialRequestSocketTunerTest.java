@@ -69,36 +69,33 @@ class PartialRequestSocketTunerTest {
   @ParameterizedTest
   @CsvSource({"0, 1", "16384, 1", "16385, 16385", "4000000000, 65536"})
   void watermarkFollowsMissingBytesWithinItsLimits(long missingBytes, int expected) {
-    onEventLoop(
-        () -> {
-          tuner.onRead(MISSING_BYTES, 0);
-          tuner.onRead(missingBytes, 0);
-          assertEquals(expected, watermark());
-        });
+    onEventLoop(() -> {
+      tuner.onRead(MISSING_BYTES, 0);
+      tuner.onRead(missingBytes, 0);
+      assertEquals(expected, watermark());
+    });
   }
 
   @Test
   void repeatedStallsReplaceWatermarkWithQuickAcksForLimitedTime() {
-    onEventLoop(
-        () -> {
-          assertFalse(receiveInTwoParts(STALL_NANOS));
-          assertFalse(receiveInTwoParts(STALL_NANOS));
-          for (int i = 0; i < QUICK_ACK_READS; i++) {
-            assertTrue(receiveInTwoParts(0));
-          }
-          assertFalse(receiveInTwoParts(0));
-        });
+    onEventLoop(() -> {
+      assertFalse(receiveInTwoParts(STALL_NANOS));
+      assertFalse(receiveInTwoParts(STALL_NANOS));
+      for (int i = 0; i < QUICK_ACK_READS; i++) {
+        assertTrue(receiveInTwoParts(0));
+      }
+      assertFalse(receiveInTwoParts(0));
+    });
   }
 
   @Test
   void isolatedStallsAndPausesBetweenRequestsDoNotEnableQuickAcks() {
-    onEventLoop(
-        () -> {
-          for (int i = 0; i < 3 * STALL_WINDOW_READS; i++) {
-            assertFalse(receiveInTwoParts(i % STALL_WINDOW_READS == 0 ? STALL_NANOS : 0));
-            nowNanos += SECONDS.toNanos(1);
-          }
-        });
+    onEventLoop(() -> {
+      for (int i = 0; i < 3 * STALL_WINDOW_READS; i++) {
+        assertFalse(receiveInTwoParts(i % STALL_WINDOW_READS == 0 ? STALL_NANOS : 0));
+        nowNanos += SECONDS.toNanos(1);
+      }
+    });
   }
 
   @Test
@@ -143,25 +140,23 @@ class PartialRequestSocketTunerTest {
   }
 
   private void installHandlers(boolean tls) {
-    onEventLoop(
-        () -> {
-          channel
-              .pipeline()
-              .addLast(
-                  new ChannelInboundHandlerAdapter() {
-                    @Override
-                    public void channelReadComplete(ChannelHandlerContext ctx) {
-                      ctx.fireChannelReadComplete();
-                      watermarksAfterReads.add(watermark());
-                    }
-                  });
-          if (tls) {
-            // Like a TLS engine, this passes on the payload of complete records only.
-            channel.pipeline().addLast(new LengthFieldBasedFrameDecoder(20_000, 3, 2, 0, 5));
-          }
-          new InboundBackpressureHandler(channel, RequestBoundaryFinder.lengthPrefixed(1))
-              .install(tls);
-        });
+    onEventLoop(() -> {
+      channel
+          .pipeline()
+          .addLast(
+              new ChannelInboundHandlerAdapter() {
+                @Override
+                public void channelReadComplete(ChannelHandlerContext ctx) {
+                  ctx.fireChannelReadComplete();
+                  watermarksAfterReads.add(watermark());
+                }
+              });
+      if (tls) {
+        // Like a TLS engine, this passes on the payload of complete records only.
+        channel.pipeline().addLast(new LengthFieldBasedFrameDecoder(20_000, 3, 2, 0, 5));
+      }
+      new InboundBackpressureHandler(channel, RequestBoundaryFinder.lengthPrefixed(1)).install(tls);
+    });
   }
 
   /** Sends one packet, and returns the watermark after the server has read it. */

@@ -102,12 +102,11 @@ class ResponseQueueTest {
     ResponseSlot second = responses.next();
     responses.onReadComplete();
     Thread lane =
-        new Thread(
-            () -> {
-              first.send("first");
-              responses.push("event");
-              second.send("second");
-            });
+        new Thread(() -> {
+          first.send("first");
+          responses.push("event");
+          second.send("second");
+        });
     lane.start();
     lane.join();
     channel.runPendingTasks();
@@ -139,12 +138,11 @@ class ResponseQueueTest {
       Future<?> loop =
           connection
               .eventLoop()
-              .submit(
-                  () -> {
-                    reserved.complete(List.of(queue.next(), queue.next()));
-                    queue.onReadComplete();
-                    return allDone.await(10, TimeUnit.SECONDS);
-                  });
+              .submit(() -> {
+                reserved.complete(List.of(queue.next(), queue.next()));
+                queue.onReadComplete();
+                return allDone.await(10, TimeUnit.SECONDS);
+              });
       List<ResponseSlot> responses = reserved.get(10, TimeUnit.SECONDS);
       responses.get(0).send("old data");
       queue.push("event");

@@ -49,14 +49,13 @@ class TcpCorkHandlerTest {
                   .channel();
       channel
           .eventLoop()
-          .submit(
-              () -> {
-                TcpCorkHandler.install(channel);
-                channel.pipeline().addFirst(new CorkStateRecorder());
-                channel.write(Unpooled.copiedBuffer("head ", US_ASCII));
-                channel.writeAndFlush(new DefaultFileRegion(file.toFile(), 0, 7));
-                channel.writeAndFlush(Unpooled.copiedBuffer(" next", US_ASCII));
-              })
+          .submit(() -> {
+            TcpCorkHandler.install(channel);
+            channel.pipeline().addFirst(new CorkStateRecorder());
+            channel.write(Unpooled.copiedBuffer("head ", US_ASCII));
+            channel.writeAndFlush(new DefaultFileRegion(file.toFile(), 0, 7));
+            channel.writeAndFlush(Unpooled.copiedBuffer(" next", US_ASCII));
+          })
           .sync();
       try (Socket peer = port.accept()) {
         assertEquals(

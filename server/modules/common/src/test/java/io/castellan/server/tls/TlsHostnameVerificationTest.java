@@ -129,14 +129,13 @@ class TlsHostnameVerificationTest {
             "ssl.keymanager.algorithm", "SunX509",
             "ssl.trustmanager.algorithm", "SunX509",
             "ssl.secure.random.implementation", "SHA1PRNG");
-    valid.forEach(
-        (key, value) -> {
-          assertTrue(accepts(kafka("dns", key, value), "localhost"), key);
-          assertFalse(accepts(kafka("dns", key, value), "kafka.invalid"), key);
-          TlsSettings unknown = kafka("dns", "listener.name.ssl." + key, "Spiffe");
-          String message = "" + assertThrows(ConfigException.class, () -> TlsContext.open(unknown));
-          assertTrue(message.contains(key + " is set to Spiffe"), message);
-        });
+    valid.forEach((key, value) -> {
+      assertTrue(accepts(kafka("dns", key, value), "localhost"), key);
+      assertFalse(accepts(kafka("dns", key, value), "kafka.invalid"), key);
+      TlsSettings unknown = kafka("dns", "listener.name.ssl." + key, "Spiffe");
+      String message = "" + assertThrows(ConfigException.class, () -> TlsContext.open(unknown));
+      assertTrue(message.contains(key + " is set to Spiffe"), message);
+    });
     TlsSettings old = kafka("dns", "ssl.protocol", "TLSv1.2", "ssl.enabled.protocols", "");
     List<String> enabled =
         List.of(

@@ -38,16 +38,15 @@ final class ClusterMounts implements AutoCloseable {
       configs.forEach(
           (path, cluster) -> paths.put(Objects.requireNonNull(cluster.clusterName()), path));
     }
-    configs.forEach(
-        (path, cluster) -> {
-          var connection = new ClusterConnectionConfig(cluster, servers, transport);
-          var mount = new Mount(path, Mount.OWN_PORT.apiRoot(), paths);
-          byPath.put(
-              path,
-              new Mounted(
-                  resources.add(new ConsoleApplication(connection, mount)),
-                  resources.add(RequestWorkers.forPages())));
-        });
+    configs.forEach((path, cluster) -> {
+      var connection = new ClusterConnectionConfig(cluster, servers, transport);
+      var mount = new Mount(path, Mount.OWN_PORT.apiRoot(), paths);
+      byPath.put(
+          path,
+          new Mounted(
+              resources.add(new ConsoleApplication(connection, mount)),
+              resources.add(RequestWorkers.forPages())));
+    });
   }
 
   /** Returns the application at the root, or null if every cluster has a path. */

@@ -397,24 +397,22 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
       return claim == null
           ? completedFuture(null)
           : claim
-              .thenCompose(
-                  session -> {
-                    session.update(expirySeconds, false);
-                    return session.release();
-                  })
+              .thenCompose(session -> {
+                session.update(expirySeconds, false);
+                return session.release();
+              })
               .exceptionally(unclaimed -> null);
     }
     ClientChannel channel = connected.context.channel();
     connected.deliveries.close();
     channel.work.done(true);
     return MqttSession.bounded(channel.ended, client.worker)
-        .thenCompose(
-            unused -> {
-              handedOver = evicted;
-              connected.context.session().update(expirySeconds, keepsWill);
-              connected.publisher.close();
-              return connected.context.session().release();
-            })
+        .thenCompose(unused -> {
+          handedOver = evicted;
+          connected.context.session().update(expirySeconds, keepsWill);
+          connected.publisher.close();
+          return connected.context.session().release();
+        })
         .thenCompose(unused -> channel.ended);
   }
 

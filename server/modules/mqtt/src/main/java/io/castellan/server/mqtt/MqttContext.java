@@ -47,13 +47,12 @@ record MqttContext(
     session
         .writer
         .commit()
-        .whenComplete(
-            (unused, failure) -> {
-              if (failure == null) {
-                then.run();
-              } else {
-                onFailure.accept(failure);
-              }
-            });
+        .whenComplete((unused, failure) -> {
+          if (failure == null) {
+            then.run();
+          } else {
+            onFailure.accept(failure);
+          }
+        });
   }
 }

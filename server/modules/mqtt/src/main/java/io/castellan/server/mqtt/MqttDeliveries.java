@@ -99,20 +99,19 @@ final class MqttDeliveries {
           .ledger
           .load(Qos2Ledger.Released.class)
           .sorted(Comparator.comparingLong(Qos2Ledger.Released::messageId))
-          .forEach(
-              entry -> {
-                // The ack precedes the consumer, which therefore does not get the message again.
-                Relay relay = client.worker.relay();
-                relay.ack(reliable, entry.messageId(), channel.work);
-                hold(
-                    entry.packetId(),
-                    new InFlight(
-                        entry.messageId(),
-                        (outcome, confirm) ->
-                            relay.ack(reliable, entry.messageId(), requireNonNull(confirm)),
-                        MqttMessageType.PUBCOMP));
-                release(entry.packetId(), ReasonCode.SUCCESS);
-              });
+          .forEach(entry -> {
+            // The ack precedes the consumer, which therefore does not get the message again.
+            Relay relay = client.worker.relay();
+            relay.ack(reliable, entry.messageId(), channel.work);
+            hold(
+                entry.packetId(),
+                new InFlight(
+                    entry.messageId(),
+                    (outcome, confirm) ->
+                        relay.ack(reliable, entry.messageId(), requireNonNull(confirm)),
+                    MqttMessageType.PUBCOMP));
+            release(entry.packetId(), ReasonCode.SUCCESS);
+          });
     }
     return CompletableFuture.allOf(
         reliable == null ? completedFuture(null) : consume(reliable, 1),
@@ -142,27 +141,22 @@ final class MqttDeliveries {
         .relay()
         .consume(
             queue, new QueueClient.Options(qos == 0, window, true, false, FieldTable.EMPTY), source)
-        .thenAccept(
-            subscription -> {
-              source.subscription = subscription;
-              sources.add(source);
-              if (!client.isOpen()) {
-                close();
-              }
-            })
+        .thenAccept(subscription -> {
+          source.subscription = subscription;
+          sources.add(source);
+          if (!client.isOpen()) {
+            close();
+          }
+        })
         .whenComplete((unused, failure) -> channel.work.done(true))
-        .exceptionallyCompose(
-            failure ->
-                MqttRefusal.is(ReplyCode.ACCESS_REFUSED, failure)
-                    ? completedFuture(0)
-                        .thenComposeAsync(
-                            unused -> consume(queue, qos),
-                            task ->
-                                client
-                                    .worker
-                                    .loop()
-                                    .schedule(task, RETRY_MS, TimeUnit.MILLISECONDS))
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            MqttRefusal.is(ReplyCode.ACCESS_REFUSED, failure)
+                ? completedFuture(0)
+                    .thenComposeAsync(
+                        unused -> consume(queue, qos),
+                        task ->
+                            client.worker.loop().schedule(task, RETRY_MS, TimeUnit.MILLISECONDS))
+                : failedFuture(failure));
   }
 
   void pause() {
@@ -222,12 +216,11 @@ final class MqttDeliveries {
     } else if (type == MqttMessageType.PUBCOMP) {
       channel.work.expect();
       Confirm removed =
-          new Confirm(
-              ok -> {
-                context.save(ledger -> ledger.delete(entry), () -> {});
-                finish(packetId);
-                channel.work.done(true);
-              });
+          new Confirm(ok -> {
+            context.save(ledger -> ledger.delete(entry), () -> {});
+            finish(packetId);
+            channel.work.done(true);
+          });
       delivery.receipt.settle(Outcome.ACK, removed);
       removed.done(true);
     } else {
@@ -291,16 +284,15 @@ final class MqttDeliveries {
         0,
         channel.counters.snapshot(),
         sources.stream()
-            .map(
-                source ->
-                    new ConnectionInfo.ConsumerInfo(
-                        source.subscription().id(),
-                        "mqtt",
-                        source.queue.name(),
-                        source.qos > 0,
-                        true,
-                        window,
-                        FieldTable.EMPTY))
+            .map(source ->
+                new ConnectionInfo.ConsumerInfo(
+                    source.subscription().id(),
+                    "mqtt",
+                    source.queue.name(),
+                    source.qos > 0,
+                    true,
+                    window,
+                    FieldTable.EMPTY))
             .toList());
   }
 

@@ -36,12 +36,11 @@ public final class MqttFrontEnd implements FrontEnd {
     reaper.start();
     broker
         .catalog()
-        .listen(
-            (old, now) -> {
-              if (now instanceof Binding binding) {
-                checkNotation(binding);
-              }
-            });
+        .listen((old, now) -> {
+          if (now instanceof Binding binding) {
+            checkNotation(binding);
+          }
+        });
     broker.definitions().all(Binding.class).forEach(this::checkNotation);
     if (config.retains()) {
       broker.setRetainedImport(new RetainedRestore(topics, broker.clock()));

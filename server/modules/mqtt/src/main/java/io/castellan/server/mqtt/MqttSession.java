@@ -211,17 +211,16 @@ final class MqttSession {
       sent = sent.thenCompose(unused -> send(will, nowMs));
       update(record.expirySeconds(), false);
     }
-    sent.whenComplete(
-        (unused, failure) -> {
-          if (failure != null) {
-            log.warn(
-                "Cannot send an MQTT client's will clientId={} vhost={} reason={}",
-                id.clientId(),
-                id.vhost(),
-                MqttRefusal.of(failure).detail);
-          }
-          store(record.endsAtMs() <= nowMs);
-        });
+    sent.whenComplete((unused, failure) -> {
+      if (failure != null) {
+        log.warn(
+            "Cannot send an MQTT client's will clientId={} vhost={} reason={}",
+            id.clientId(),
+            id.vhost(),
+            MqttRefusal.of(failure).detail);
+      }
+      store(record.endsAtMs() <= nowMs);
+    });
     return released;
   }
 
@@ -244,16 +243,15 @@ final class MqttSession {
     // Subscribers get it even if it cannot be retained.
     return retained
         .exceptionally(failure -> null)
-        .thenCompose(
-            unused -> {
-              CompletableFuture<Void> stored = new CompletableFuture<>();
-              Confirm confirm = new Confirm(delayed -> willVerdict(), ok -> stored.complete(null));
-              if (isHeld()) {
-                route(access, table, message, publication.topic(), confirm);
-              }
-              confirm.done(true);
-              return bounded(stored, worker);
-            })
+        .thenCompose(unused -> {
+          CompletableFuture<Void> stored = new CompletableFuture<>();
+          Confirm confirm = new Confirm(delayed -> willVerdict(), ok -> stored.complete(null));
+          if (isHeld()) {
+            route(access, table, message, publication.topic(), confirm);
+          }
+          confirm.done(true);
+          return bounded(stored, worker);
+        })
         .thenCompose(unused -> retained);
   }
 
@@ -305,24 +303,22 @@ final class MqttSession {
     releasing = true;
     syncExpiry()
         .thenCompose(unused -> writer.whenIdle())
-        .thenCompose(
-            unused -> {
-              if (ended || isDispensable()) {
-                contents().forEach(writer::delete);
-                writer.delete(id.key());
-              } else {
-                writer.put(record.heldBy(-1, 0).toState(id, newToken()));
-              }
-              return writer.commit();
-            })
-        .whenComplete(
-            (unused, failure) -> {
-              if (failure != null && MqttRefusal.is(ReplyCode.INTERNAL_ERROR, failure)) {
-                store(ended); // It has timed out, and the reaper would send a will that is void.
-              } else {
-                forget();
-              }
-            });
+        .thenCompose(unused -> {
+          if (ended || isDispensable()) {
+            contents().forEach(writer::delete);
+            writer.delete(id.key());
+          } else {
+            writer.put(record.heldBy(-1, 0).toState(id, newToken()));
+          }
+          return writer.commit();
+        })
+        .whenComplete((unused, failure) -> {
+          if (failure != null && MqttRefusal.is(ReplyCode.INTERNAL_ERROR, failure)) {
+            store(ended); // It has timed out, and the reaper would send a will that is void.
+          } else {
+            forget();
+          }
+        });
   }
 
   /**

@@ -59,24 +59,22 @@ final class MqttSubscriber {
     }
     List<MqttSubscription> wanted =
         packet.payload().topicSubscriptions().stream()
-            .map(
-                each ->
-                    MqttSubscription.of(each, (int) Math.max(0, id), context.request().bridge()))
+            .map(each ->
+                MqttSubscription.of(each, (int) Math.max(0, id), context.request().bridge()))
             .toList();
     Map<Integer, CompletableFuture<?>> queues = new HashMap<>();
     deliveries.pause(); // Many clients drop a message that comes before its SUBACK.
     return forEach(wanted, MqttSubscription::name, each -> subscribe(each, queues))
-        .thenCompose(
-            results -> {
-              context.reply(
-                  MqttPackets.subAck(
-                      packet.variableHeader().messageId(),
-                      results.stream().map(Result::code).toList()));
-              check(results);
-              deliveries.unpause();
-              return replay.add(
-                  results.stream().flatMap(result -> Stream.ofNullable(result.replay)).toList());
-            });
+        .thenCompose(results -> {
+          context.reply(
+              MqttPackets.subAck(
+                  packet.variableHeader().messageId(),
+                  results.stream().map(Result::code).toList()));
+          check(results);
+          deliveries.unpause();
+          return replay.add(
+              results.stream().flatMap(result -> Stream.ofNullable(result.replay)).toList());
+        });
   }
 
   /** Returns whether retained messages are on their way, and wait for no queue. */
@@ -104,44 +102,41 @@ final class MqttSubscriber {
         .thenCompose(unused -> bind(bindings.stream(), true))
         .thenCompose(
             unused -> bind(old.stream().filter(binding -> !bindings.contains(binding)), false))
-        .thenApply(
-            unused -> {
-              context.subscriptions().put(subscription, bindings);
-              return new Result(subscription.qos(), null, replays ? subscription : null);
-            });
+        .thenApply(unused -> {
+          context.subscriptions().put(subscription, bindings);
+          return new Result(subscription.qos(), null, replays ? subscription : null);
+        });
   }
 
   CompletableFuture<Void> unsubscribe(MqttUnsubscribeMessage packet) {
     packet.payload().topics().forEach(MqttSubscription::checkedFilter);
     return forEach(packet.payload().topics(), name -> name, this::unsubscribe)
-        .thenAccept(
-            results -> {
-              if (context.request().isV5()) {
-                context.reply(
-                    MqttPackets.unsubAck(
-                        packet.variableHeader().messageId(),
-                        results.stream().map(Result::code).toList()));
-                check(results);
-              } else {
-                check(results); // MQTT 3 cannot say that it has failed.
-                context.reply(MqttPackets.unsubAck(packet.variableHeader().messageId(), List.of()));
-              }
-            });
+        .thenAccept(results -> {
+          if (context.request().isV5()) {
+            context.reply(
+                MqttPackets.unsubAck(
+                    packet.variableHeader().messageId(),
+                    results.stream().map(Result::code).toList()));
+            check(results);
+          } else {
+            check(results); // MQTT 3 cannot say that it has failed.
+            context.reply(MqttPackets.unsubAck(packet.variableHeader().messageId(), List.of()));
+          }
+        });
   }
 
   /** Needs no permission, so that a client can leave what it may no longer read. */
   private CompletableFuture<Result> unsubscribe(String name) {
     List<Binding> bindings = context.subscriptions().bindings(name);
     return bind(bindings.stream(), false)
-        .thenApply(
-            unused -> {
-              context.subscriptions().remove(name);
-              replay.remove(name);
-              return new Result(
-                  (bindings.isEmpty() ? ReasonCode.NO_SUBSCRIPTION : ReasonCode.SUCCESS).code,
-                  null,
-                  null);
-            });
+        .thenApply(unused -> {
+          context.subscriptions().remove(name);
+          replay.remove(name);
+          return new Result(
+              (bindings.isEmpty() ? ReasonCode.NO_SUBSCRIPTION : ReasonCode.SUCCESS).code,
+              null,
+              null);
+        });
   }
 
   /** Runs a change for each filter. Two with the same name do not overlap. */
@@ -243,20 +238,19 @@ final class MqttSubscriber {
             new Topology.Declaration(
                 session.id.queueName(qos), durable, !durable, false, arguments, qos == 0),
             client.exclusives)
-        .thenCompose(
-            declared -> {
-              if (durable && !client.isOpen()) {
-                // The declaration may have outlasted the session. If not, the fence refuses this.
-                client
-                    .broker
-                    .catalog()
-                    .submit(
-                        new Change.Fenced(
-                            session.id.key(), 0, List.of(declared.queue().key()), List.of()));
-              }
-              return CompletableFuture.allOf(
-                  deliveries.consume(declared.queue(), qos),
-                  durable && client.isOpen() ? session.saveQueues() : completedFuture(null));
-            });
+        .thenCompose(declared -> {
+          if (durable && !client.isOpen()) {
+            // The declaration may have outlasted the session. If not, the fence refuses this.
+            client
+                .broker
+                .catalog()
+                .submit(
+                    new Change.Fenced(
+                        session.id.key(), 0, List.of(declared.queue().key()), List.of()));
+          }
+          return CompletableFuture.allOf(
+              deliveries.consume(declared.queue(), qos),
+              durable && client.isOpen() ? session.saveQueues() : completedFuture(null));
+        });
   }
 }

@@ -124,15 +124,14 @@ record MqttSubscription(
             ? Stream.of(topics.levelKey(filter))
             : Stream.of(key, topics.levelKey(filter)))
         .distinct()
-        .map(
-            each ->
-                new Binding(
-                    session.vhost(),
-                    exchange,
-                    session.queueName(qos),
-                    true,
-                    each,
-                    FieldTable.of(arguments)))
+        .map(each ->
+            new Binding(
+                session.vhost(),
+                exchange,
+                session.queueName(qos),
+                true,
+                each,
+                FieldTable.of(arguments)))
         .toList();
   }
 }

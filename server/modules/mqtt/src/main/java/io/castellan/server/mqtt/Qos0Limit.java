@@ -39,15 +39,14 @@ final class Qos0Limit {
     Relay relay = context.client().worker.relay();
     relay
         .stats(queue, false)
-        .thenAccept(
-            stats -> {
-              if (stats.ready() > maxMessages || stats.readyBytes() > BYTES_PER_MESSAGE * limit) {
-                log.warn(
-                    "Dropping QoS 0 messages that an MQTT client reads too slowly clientId={} messages={}",
-                    context.session().id.clientId(),
-                    stats.ready());
-                relay.purge(queue);
-              }
-            });
+        .thenAccept(stats -> {
+          if (stats.ready() > maxMessages || stats.readyBytes() > BYTES_PER_MESSAGE * limit) {
+            log.warn(
+                "Dropping QoS 0 messages that an MQTT client reads too slowly clientId={} messages={}",
+                context.session().id.clientId(),
+                stats.ready());
+            relay.purge(queue);
+          }
+        });
   }
 }

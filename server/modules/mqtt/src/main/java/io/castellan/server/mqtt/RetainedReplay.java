@@ -119,15 +119,14 @@ final class RetainedReplay {
         .worker
         .relay()
         .stats(queue, false)
-        .whenComplete(
-            (stats, failure) -> {
-              storing = false;
-              if (failure == null) {
-                guarded(() -> readPage(limits, stats));
-              } else {
-                fail(failure);
-              }
-            });
+        .whenComplete((stats, failure) -> {
+          storing = false;
+          if (failure == null) {
+            guarded(() -> readPage(limits, stats));
+          } else {
+            fail(failure);
+          }
+        });
   }
 
   private void readPage(QueueSettings limits, QueueStats queued) {
@@ -230,11 +229,10 @@ final class RetainedReplay {
       if (bytes > FREE_BYTES + (pool.equals(leased) ? leasedBytes : 0)) {
         release();
         // A client that does not read ties up no further memory.
-        whenDrained(
-            () -> {
-              lease = pool.lease(bytes);
-              lease.then(client.worker.loop(), () -> guarded(() -> send(pool, bytes)));
-            });
+        whenDrained(() -> {
+          lease = pool.lease(bytes);
+          lease.then(client.worker.loop(), () -> guarded(() -> send(pool, bytes)));
+        });
         return;
       }
       storing = true;

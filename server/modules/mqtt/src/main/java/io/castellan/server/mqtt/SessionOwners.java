@@ -42,14 +42,13 @@ final class SessionOwners {
     broker.peers().serve(EVICT, (link, token) -> evict(token));
     broker
         .catalog()
-        .listen(
-            (old, now) -> {
-              if (old instanceof ClientState before
-                  && !(now instanceof ClientState after && after.token() == before.token())) {
-                Optional.ofNullable(byToken.get(before.token())).ifPresent(MqttSession::onReplaced);
-                evict(before.token());
-              }
-            });
+        .listen((old, now) -> {
+          if (old instanceof ClientState before
+              && !(now instanceof ClientState after && after.token() == before.token())) {
+            Optional.ofNullable(byToken.get(before.token())).ifPresent(MqttSession::onReplaced);
+            evict(before.token());
+          }
+        });
   }
 
   void add(MqttSession session) {

@@ -50,14 +50,13 @@ final class SessionReaper {
   void start() {
     broker
         .catalog()
-        .listen(
-            (old, now) -> {
-              if (old instanceof Member) {
-                checkAll();
-              } else if (mayExpire(old) || mayExpire(now)) {
-                check(requireNonNull(now == null ? old : now).key());
-              }
-            });
+        .listen((old, now) -> {
+          if (old instanceof Member) {
+            checkAll();
+          } else if (mayExpire(old) || mayExpire(now)) {
+            check(requireNonNull(now == null ? old : now).key());
+          }
+        });
     checkAll();
     worker.loop().scheduleWithFixedDelay(this::advance, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
   }
@@ -80,13 +79,12 @@ final class SessionReaper {
   void check(Definition.Key key) {
     worker
         .loop()
-        .execute(
-            () -> {
-              Optional.ofNullable(byKey.remove(key)).ifPresent(timers::remove);
-              if (broker.definitions().get(key) instanceof ClientState state && mayExpire(state)) {
-                schedule(new Due(dueMs(state), state, false));
-              }
-            });
+        .execute(() -> {
+          Optional.ofNullable(byKey.remove(key)).ifPresent(timers::remove);
+          if (broker.definitions().get(key) instanceof ClientState state && mayExpire(state)) {
+            schedule(new Due(dueMs(state), state, false));
+          }
+        });
   }
 
   private long dueMs(ClientState state) {

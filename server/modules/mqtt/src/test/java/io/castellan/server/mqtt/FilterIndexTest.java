@@ -51,10 +51,9 @@ class FilterIndexTest {
       List<MqttSubscription> found = index.candidates(topic);
       assertEquals(
           all.stream()
-              .filter(
-                  each ->
-                      MqttTopics.isRouted(each.filter(), topic)
-                          || MqttTopics.matches(each.filter(), topic))
+              .filter(each ->
+                  MqttTopics.isRouted(each.filter(), topic)
+                      || MqttTopics.matches(each.filter(), topic))
               .collect(Collectors.toSet()),
           Set.copyOf(found),
           topic);

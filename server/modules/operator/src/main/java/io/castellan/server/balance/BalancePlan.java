@@ -124,33 +124,31 @@ public record BalancePlan(
 
     cluster
         .brokers()
-        .forEach(
-            (id, broker) -> {
-              if (goal.brokers().contains(id)) {
-                return;
-              }
-              if (leaving.contains(id)) {
-                warnings.add(
-                    "Broker %d was drained, and gets no replicas until you run castellan drain %1$d --cancel."
-                        .formatted(id));
-              } else if (!broker.open()) {
-                warnings.add(
-                    "Broker "
-                        + id
-                        + " is left out, because its log directories are offline or cordoned.");
-              } else if (!broker.offlinePaths().isEmpty()
-                  && goal.kind() != BalanceGoal.Kind.DRAIN) {
-                warnings.add(
-                    "Broker %d is left out, because %s is offline. Repair it, or drain the broker."
-                        .formatted(id, list(broker.offlinePaths())));
-              } else if (!broker.disks().stream().allMatch(Disk::hasSize)) {
-                unknown.add(id);
-              } else if (broker.disks().stream().anyMatch(Disk::mayBeShared) && !moves.isEmpty()) {
-                warnings.add(
-                    "The plan takes the nearly empty directories of broker %d for separate disks. If they share one, the run stops at the limit."
-                        .formatted(id));
-              }
-            });
+        .forEach((id, broker) -> {
+          if (goal.brokers().contains(id)) {
+            return;
+          }
+          if (leaving.contains(id)) {
+            warnings.add(
+                "Broker %d was drained, and gets no replicas until you run castellan drain %1$d --cancel."
+                    .formatted(id));
+          } else if (!broker.open()) {
+            warnings.add(
+                "Broker "
+                    + id
+                    + " is left out, because its log directories are offline or cordoned.");
+          } else if (!broker.offlinePaths().isEmpty() && goal.kind() != BalanceGoal.Kind.DRAIN) {
+            warnings.add(
+                "Broker %d is left out, because %s is offline. Repair it, or drain the broker."
+                    .formatted(id, list(broker.offlinePaths())));
+          } else if (!broker.disks().stream().allMatch(Disk::hasSize)) {
+            unknown.add(id);
+          } else if (broker.disks().stream().anyMatch(Disk::mayBeShared) && !moves.isEmpty()) {
+            warnings.add(
+                "The plan takes the nearly empty directories of broker %d for separate disks. If they share one, the run stops at the limit."
+                    .formatted(id));
+          }
+        });
     for (DiskChange change : DiskChange.of(cluster, moves)) {
       if (!leaving.contains(change.broker())
           && change.disk().use(change.bytesAfter()) > limits.maxDiskUse()) {

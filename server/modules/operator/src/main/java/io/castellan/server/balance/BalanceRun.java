@@ -158,26 +158,24 @@ public final class BalanceRun {
               .formatted(plan.goal(), String.join(" ", outcome)));
     }
     if (drains) {
-      repeat(
-          () -> {
-            new DrainCheck(client, new LoadSnapshot(client), plan.goal().brokers())
-                .canSwitchOff(outcome::add);
-            return true;
-          });
+      repeat(() -> {
+        new DrainCheck(client, new LoadSnapshot(client), plan.goal().brokers())
+            .canSwitchOff(outcome::add);
+        return true;
+      });
     }
     return outcome;
   }
 
   private void repeatElections() throws InterruptedException {
     long deadlineMs = Clock.SYSTEM.monotonicMs() + Math.min(patienceMs, ELECTION_WAIT_MS);
-    repeat(
-        () -> {
-          if (!unelected.isEmpty()) {
-            requireClaim();
-            elect(new LoadSnapshot(client).load());
-          }
-          return unelected.isEmpty() || Clock.SYSTEM.monotonicMs() >= deadlineMs;
-        });
+    repeat(() -> {
+      if (!unelected.isEmpty()) {
+        requireClaim();
+        elect(new LoadSnapshot(client).load());
+      }
+      return unelected.isEmpty() || Clock.SYSTEM.monotonicMs() >= deadlineMs;
+    });
   }
 
   /** Returns what was planned and not done. A drain has planned again for the moves it skipped. */
@@ -263,13 +261,12 @@ public final class BalanceRun {
         .forEach(moves::onStarted);
     moves
         .update(cluster, snapshot.ongoing(), nowMs, listener::onNotice)
-        .forEach(
-            move -> {
-              movedAtMs = nowMs;
-              if (move.reassigns()) {
-                unelected.add(move.partition());
-              }
-            });
+        .forEach(move -> {
+          movedAtMs = nowMs;
+          if (move.reassigns()) {
+            unelected.add(move.partition());
+          }
+        });
     elect(cluster);
 
     MoveScheduler scheduler =
@@ -322,9 +319,8 @@ public final class BalanceRun {
   private boolean awaitsDeletion(ClusterLoad cluster, long nowMs) {
     return nowMs - movedAtMs < DELETION_WAIT_MS
         && disks.stream()
-            .anyMatch(
-                disk ->
-                    disk.awaitsDeletion(cluster, moves.doneBytes(), plan.limits().maxDiskUse()));
+            .anyMatch(disk ->
+                disk.awaitsDeletion(cluster, moves.doneBytes(), plan.limits().maxDiskUse()));
   }
 
   private BalanceState requireClaim() {
@@ -417,9 +413,8 @@ public final class BalanceRun {
    * whose preferred leader is out of sync, stays for the next attempt.
    */
   private void elect(ClusterLoad cluster) {
-    unelected.removeIf(
-        id ->
-            !cluster.partitions().containsKey(id) || !cluster.partition(id).lacksPreferredLeader());
+    unelected.removeIf(id ->
+        !cluster.partitions().containsKey(id) || !cluster.partition(id).lacksPreferredLeader());
     List<PartitionId> due =
         unelected.stream().filter(id -> cluster.partition(id).isElectable()).toList();
     Map<PartitionId, ClusterException> failures = ReassignmentCalls.electPreferred(client, due);

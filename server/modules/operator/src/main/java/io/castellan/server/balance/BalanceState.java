@@ -98,15 +98,14 @@ public final class BalanceState {
   private static Stream<Claim> parse(String stored) {
     return Stream.of(RUN.matcher(LegacyBalanceKeys.upgrade(stored)))
         .filter(Matcher::matches)
-        .map(
-            key ->
-                new Claim(
-                    Long.parseLong(key.group(3)),
-                    key.group(4),
-                    new BalanceGoal(
-                        BalanceGoal.Kind.valueOf(key.group(1).toUpperCase(Locale.ROOT)),
-                        MoveRecord.parseBrokers(key.group(2))),
-                    key.group(5) != null));
+        .map(key ->
+            new Claim(
+                Long.parseLong(key.group(3)),
+                key.group(4),
+                new BalanceGoal(
+                    BalanceGoal.Kind.valueOf(key.group(1).toUpperCase(Locale.ROOT)),
+                    MoveRecord.parseBrokers(key.group(2))),
+                key.group(5) != null));
   }
 
   Set<MoveRecord> records() {

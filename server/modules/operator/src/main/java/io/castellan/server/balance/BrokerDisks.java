@@ -183,11 +183,9 @@ final class BrokerDisks {
   private static long bytes(List<Result> directories, Predicate<PartitionId> counts) {
     return directories.stream()
         .flatMap(directory -> directory.topics().stream())
-        .flatMap(
-            topic ->
-                topic.partitions().stream()
-                    .filter(
-                        log -> counts.test(new PartitionId(topic.name(), log.partitionIndex()))))
+        .flatMap(topic ->
+            topic.partitions().stream()
+                .filter(log -> counts.test(new PartitionId(topic.name(), log.partitionIndex()))))
         .mapToLong(DescribeLogDirs.Response.Partition::partitionSize)
         .sum();
   }

@@ -142,10 +142,9 @@ final class DrainCheck {
 
   private Optional<PartitionId> leaderless() {
     return snapshot.load().partitions().entrySet().stream()
-        .filter(
-            each ->
-                each.getValue().leader() < 0
-                    && !Collections.disjoint(brokers, each.getValue().replicas()))
+        .filter(each ->
+            each.getValue().leader() < 0
+                && !Collections.disjoint(brokers, each.getValue().replicas()))
         .map(Map.Entry::getKey)
         .findFirst();
   }

@@ -42,12 +42,11 @@ record MoveRecord(Kind kind, PartitionId partition, SortedSet<Integer> brokers) 
   static Optional<MoveRecord> parse(String key) {
     return Optional.of(KEY.matcher(key))
         .filter(Matcher::matches)
-        .map(
-            parts ->
-                new MoveRecord(
-                    Kind.valueOf(parts.group(1).replace('.', '_').toUpperCase(Locale.ROOT)),
-                    new PartitionId(parts.group(2), Integer.parseInt(parts.group(3))),
-                    parseBrokers(parts.group(4))));
+        .map(parts ->
+            new MoveRecord(
+                Kind.valueOf(parts.group(1).replace('.', '_').toUpperCase(Locale.ROOT)),
+                new PartitionId(parts.group(2), Integer.parseInt(parts.group(3))),
+                parseBrokers(parts.group(4))));
   }
 
   String key() {

@@ -60,33 +60,31 @@ public final class MoveThrottle {
     Set<String> defaults = configs.defaultKeys();
     configs
         .brokerKeys()
-        .forEach(
-            (id, keys) -> {
-              List<String> rates = new ArrayList<>(RATE_KEYS);
-              if (relocating.contains(id) || keys.contains(BalanceKeys.OWNS + DISK_RATE_KEY)) {
-                rates.add(DISK_RATE_KEY);
-              }
-              Map<String, String> values = new TreeMap<>();
-              for (String rate : rates) {
-                List<String> marks =
-                    keys.stream()
-                        .filter(
-                            key -> LegacyBalanceKeys.upgrade(key).equals(BalanceKeys.OWNS + rate))
-                        .toList();
-                marks.forEach(mark -> values.put(mark, ""));
-                if (marks.isEmpty() && (keys.contains(rate) || defaults.contains(rate))) {
-                  foreign.add(id);
-                } else if (bytesPerSecond != NONE) {
-                  values.put(rate, Long.toString(bytesPerSecond));
-                  values.put(BalanceKeys.OWNS + rate, BalanceKeys.VALUE);
-                } else if (!marks.isEmpty()) {
-                  values.put(rate, "");
-                }
-              }
-              if (!values.isEmpty()) {
-                configs.alterBroker(id, values);
-              }
-            });
+        .forEach((id, keys) -> {
+          List<String> rates = new ArrayList<>(RATE_KEYS);
+          if (relocating.contains(id) || keys.contains(BalanceKeys.OWNS + DISK_RATE_KEY)) {
+            rates.add(DISK_RATE_KEY);
+          }
+          Map<String, String> values = new TreeMap<>();
+          for (String rate : rates) {
+            List<String> marks =
+                keys.stream()
+                    .filter(key -> LegacyBalanceKeys.upgrade(key).equals(BalanceKeys.OWNS + rate))
+                    .toList();
+            marks.forEach(mark -> values.put(mark, ""));
+            if (marks.isEmpty() && (keys.contains(rate) || defaults.contains(rate))) {
+              foreign.add(id);
+            } else if (bytesPerSecond != NONE) {
+              values.put(rate, Long.toString(bytesPerSecond));
+              values.put(BalanceKeys.OWNS + rate, BalanceKeys.VALUE);
+            } else if (!marks.isEmpty()) {
+              values.put(rate, "");
+            }
+          }
+          if (!values.isEmpty()) {
+            configs.alterBroker(id, values);
+          }
+        });
     return foreign;
   }
 
@@ -99,10 +97,9 @@ public final class MoveThrottle {
 
   private static boolean lacksOwnedRate(Set<String> keys) {
     return keys.stream()
-        .anyMatch(
-            key ->
-                key.startsWith(BalanceKeys.OWNS)
-                    && !keys.contains(key.substring(BalanceKeys.OWNS.length())));
+        .anyMatch(key ->
+            key.startsWith(BalanceKeys.OWNS)
+                && !keys.contains(key.substring(BalanceKeys.OWNS.length())));
   }
 
   /** Fails unless the user may throttle all these moves. */
@@ -122,10 +119,9 @@ public final class MoveThrottle {
             ? configs.topicValues(copiesByTopic(ongoing).keySet(), REPLICA_KEYS)
             : Map.of();
     return ongoing.stream()
-        .filter(
-            move ->
-                records.contains(MoveRecord.of(move))
-                    || hasLegacyMark(move, lists.get(move.partition().topic())))
+        .filter(move ->
+            records.contains(MoveRecord.of(move))
+                || hasLegacyMark(move, lists.get(move.partition().topic())))
         .toList();
   }
 
@@ -174,22 +170,20 @@ public final class MoveThrottle {
     Map<String, List<String>> changes = new TreeMap<>();
     configs
         .topicValues(topics, REPLICA_KEYS)
-        .forEach(
-            (topic, lists) -> {
-              List<MoveRecord> ours = Objects.requireNonNullElse(records.remove(topic), List.of());
-              var leaders =
-                  new ThrottledReplicas(MoveRecord.Kind.LEADER_THROTTLE, lists.get(0), ours);
-              var followers =
-                  new ThrottledReplicas(MoveRecord.Kind.FOLLOWER_THROTTLE, lists.get(1), ours);
-              for (Move move : moves.getOrDefault(topic, List.of())) {
-                leaders.add(move.partition(), move.from()).ifPresent(wanted::add);
-                followers.add(move.partition(), move.adding()).ifPresent(wanted::add);
-              }
-              List<String> next = List.of(leaders.value(), followers.value());
-              if (!next.equals(lists)) {
-                changes.put(topic, next);
-              }
-            });
+        .forEach((topic, lists) -> {
+          List<MoveRecord> ours = Objects.requireNonNullElse(records.remove(topic), List.of());
+          var leaders = new ThrottledReplicas(MoveRecord.Kind.LEADER_THROTTLE, lists.get(0), ours);
+          var followers =
+              new ThrottledReplicas(MoveRecord.Kind.FOLLOWER_THROTTLE, lists.get(1), ours);
+          for (Move move : moves.getOrDefault(topic, List.of())) {
+            leaders.add(move.partition(), move.from()).ifPresent(wanted::add);
+            followers.add(move.partition(), move.adding()).ifPresent(wanted::add);
+          }
+          List<String> next = List.of(leaders.value(), followers.value());
+          if (!next.equals(lists)) {
+            changes.put(topic, next);
+          }
+        });
     if (!records.isEmpty()) {
       // A topic that this user may not read keeps its records, for one who may.
       client.metadata(records.keySet()).topics().stream()

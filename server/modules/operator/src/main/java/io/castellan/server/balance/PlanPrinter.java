@@ -67,17 +67,15 @@ final class PlanPrinter implements BalanceRun.Listener {
     }
     long rate = options.bytesPerSecond();
     moves.stream()
-        .filter(
-            move ->
-                cluster.partition(move.partition()).bytesPerSecond()
-                        * Math.max(move.adding().size(), move.relocating().isEmpty() ? 0 : 1)
-                    >= rate)
+        .filter(move ->
+            cluster.partition(move.partition()).bytesPerSecond()
+                    * Math.max(move.adding().size(), move.relocating().isEmpty() ? 0 : 1)
+                >= rate)
         .limit(1)
-        .forEach(
-            move ->
-                onNotice(
-                    move.partition()
-                        + " has lately been written faster than the throttle allows. Raise --throttle, or it may never catch up."));
+        .forEach(move ->
+            onNotice(
+                move.partition()
+                    + " has lately been written faster than the throttle allows. Raise --throttle, or it may never catch up."));
     if (!moves.isEmpty()) {
       onNotice(
           "The plan changes %s and copies %s, which takes at least %s at %s/s for each broker."
@@ -95,23 +93,22 @@ final class PlanPrinter implements BalanceRun.Listener {
     rows.add(List.of("BROKER", "RACK", "DISK", "FULL", "WRITES/S", "REPLICAS", "LEADERS"));
     cluster
         .shares()
-        .forEach(
-            (id, before) -> {
-              Share after = planned.getOrDefault(id, Share.NONE);
-              ClusterLoad.Broker broker = cluster.brokers().get(id);
+        .forEach((id, before) -> {
+          Share after = planned.getOrDefault(id, Share.NONE);
+          ClusterLoad.Broker broker = cluster.brokers().get(id);
 
-              rows.add(
-                  List.of(
-                      id + (broker == null ? " (down)" : ""),
-                      broker == null || broker.rack() == null
-                          ? "-"
-                          : LogMessageEscaper.escape(broker.rack()),
-                      change(before, after, share -> bytes(share.bytes())),
-                      fullest(disks.stream().filter(disk -> disk.broker() == id).toList()),
-                      change(before, after, share -> bytes(share.bytesPerSecond())),
-                      change(before, after, share -> number(share.replicas())),
-                      change(before, after, share -> number(share.leaders()))));
-            });
+          rows.add(
+              List.of(
+                  id + (broker == null ? " (down)" : ""),
+                  broker == null || broker.rack() == null
+                      ? "-"
+                      : LogMessageEscaper.escape(broker.rack()),
+                  change(before, after, share -> bytes(share.bytes())),
+                  fullest(disks.stream().filter(disk -> disk.broker() == id).toList()),
+                  change(before, after, share -> bytes(share.bytesPerSecond())),
+                  change(before, after, share -> number(share.replicas())),
+                  change(before, after, share -> number(share.leaders()))));
+        });
     table(rows);
   }
 
@@ -171,11 +168,8 @@ final class PlanPrinter implements BalanceRun.Listener {
   private void table(List<List<String>> rows) {
     String format =
         IntStream.range(0, rows.get(0).size())
-            .mapToObj(
-                i ->
-                    "%-"
-                        + rows.stream().mapToInt(row -> row.get(i).length()).max().orElseThrow()
-                        + "s")
+            .mapToObj(i ->
+                "%-" + rows.stream().mapToInt(row -> row.get(i).length()).max().orElseThrow() + "s")
             .collect(Collectors.joining("  "));
     rows.forEach(row -> out.println(format.formatted(row.toArray()).stripTrailing()));
     out.println();

@@ -45,9 +45,8 @@ public final class ReassignmentCalls {
     Map<Integer, Map<PartitionId, String>> paths = new TreeMap<>();
     for (Move move : moves) {
       move.directories()
-          .forEach(
-              (id, path) ->
-                  paths.computeIfAbsent(id, key -> new TreeMap<>()).put(move.partition(), path));
+          .forEach((id, path) ->
+              paths.computeIfAbsent(id, key -> new TreeMap<>()).put(move.partition(), path));
     }
     Map<PartitionId, ClusterException> failures = new TreeMap<>();
     paths.forEach((id, own) -> failures.putAll(setDirectories(client, id, own)));
@@ -98,15 +97,12 @@ public final class ReassignmentCalls {
   private static Map<PartitionId, ClusterException> failures(
       Map<PartitionId, AdminError> results, String attempt) {
     Map<PartitionId, ClusterException> failures = new TreeMap<>();
-    results.forEach(
-        (id, e) -> {
-          if (!e.is(
-              ErrorCode.NONE,
-              ErrorCode.NO_REASSIGNMENT_IN_PROGRESS,
-              ErrorCode.ELECTION_NOT_NEEDED)) {
-            failures.put(id, new ClusterException(e.code(), e.describe(attempt + " of " + id)));
-          }
-        });
+    results.forEach((id, e) -> {
+      if (!e.is(
+          ErrorCode.NONE, ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, ErrorCode.ELECTION_NOT_NEEDED)) {
+        failures.put(id, new ClusterException(e.code(), e.describe(attempt + " of " + id)));
+      }
+    });
     return failures;
   }
 }

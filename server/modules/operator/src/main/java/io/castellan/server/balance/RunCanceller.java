@@ -137,12 +137,11 @@ public final class RunCanceller {
       }
     }
     ReassignmentCalls.setDirectories(client, broker, paths)
-        .forEach(
-            (id, failure) -> {
-              if (moving.remove(id)) {
-                onRefusal.accept(failure.getMessage());
-              }
-            });
+        .forEach((id, failure) -> {
+          if (moving.remove(id)) {
+            onRefusal.accept(failure.getMessage());
+          }
+        });
     return moving.size();
   }
 

@@ -37,15 +37,14 @@ public final class TrafficProbe {
     Map<PartitionId, Long> starts = offsets(client, cluster, recent.keySet(), TopicCalls.EARLIEST);
     // Brokers that are too old for this have no tiered storage.
     starts.putAll(offsets(client, cluster, recent.keySet(), TopicCalls.EARLIEST_LOCAL));
-    return cluster.withTraffic(
-        id -> {
-          long end = ends.getOrDefault(id, 0L);
-          long local = end - starts.getOrDefault(id, end);
-          double written = (double) Math.max(0, end - recent.getOrDefault(id, end));
-          return local <= 0
-              ? 0
-              : (long) (written * cluster.partition(id).bytes() / local / WINDOW_SECONDS);
-        });
+    return cluster.withTraffic(id -> {
+      long end = ends.getOrDefault(id, 0L);
+      long local = end - starts.getOrDefault(id, end);
+      double written = (double) Math.max(0, end - recent.getOrDefault(id, end));
+      return local <= 0
+          ? 0
+          : (long) (written * cluster.partition(id).bytes() / local / WINDOW_SECONDS);
+    });
   }
 
   private static Map<PartitionId, Long> offsets(
@@ -58,16 +57,14 @@ public final class TrafficProbe {
     }
     lookups.keySet().retainAll(cluster.brokers().keySet());
     Map<Integer, KafkaCall<?, List<Found>>> calls = new TreeMap<>();
-    lookups.forEach(
-        (leader, own) ->
-            calls.put(leader, TopicCalls.listOffsets(own, false, ClusterClient.ADMIN_TIMEOUT_MS)));
+    lookups.forEach((leader, own) ->
+        calls.put(leader, TopicCalls.listOffsets(own, false, ClusterClient.ADMIN_TIMEOUT_MS)));
     Map<PartitionId, Long> offsets = new HashMap<>();
     client.sendToEach(calls, true, failure -> {}).values().stream()
         .flatMap(List::stream)
         .filter(found -> found.error() == ErrorCode.NONE && found.offset() >= 0)
-        .forEach(
-            found ->
-                offsets.put(new PartitionId(found.topic(), found.partition()), found.offset()));
+        .forEach(found ->
+            offsets.put(new PartitionId(found.topic(), found.partition()), found.offset()));
     return offsets;
   }
 }

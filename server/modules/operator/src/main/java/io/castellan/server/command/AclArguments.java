@@ -138,9 +138,8 @@ final class AclArguments {
             ResourceType.GROUP, groups,
             ResourceType.TRANSACTIONAL_ID, transactionalIds,
             ResourceType.DELEGATION_TOKEN, tokens)
-        .forEach(
-            (type, values) ->
-                rewrite(unlessIn(names, name -> AclNames.resource(type, name)), List.of(values)));
+        .forEach((type, values) ->
+            rewrite(unlessIn(names, name -> AclNames.resource(type, name)), List.of(values)));
   }
 
   private static Function<String, List<String>> unlessIn(
@@ -209,16 +208,15 @@ final class AclArguments {
     List<AclBinding> acls = new ArrayList<>();
     for (String host : hosts.isEmpty() ? List.of("*") : hosts) {
       acls.addAll(
-          AdminOptions.valid(
-                  () ->
-                      new NewAcls(
-                          principal(name),
-                          host,
-                          permission,
-                          effective,
-                          type,
-                          resource.pattern(),
-                          resource.name()))
+          AdminOptions.valid(() ->
+                  new NewAcls(
+                      principal(name),
+                      host,
+                      permission,
+                      effective,
+                      type,
+                      resource.pattern(),
+                      resource.name()))
               .bindings());
     }
     return acls;
@@ -281,11 +279,9 @@ final class AclArguments {
     transactionalIds.forEach(
         id -> all.add(new Resource(ResourceType.TRANSACTIONAL_ID, pattern, id)));
     tokens.forEach(id -> all.add(new Resource(ResourceType.DELEGATION_TOKEN, pattern, id)));
-    owners.forEach(
-        name ->
-            all.add(
-                new Resource(
-                    ResourceType.USER, pattern, name.equals("*") ? name : principal(name))));
+    owners.forEach(name ->
+        all.add(
+            new Resource(ResourceType.USER, pattern, name.equals("*") ? name : principal(name))));
     require(!prefix || !all.isEmpty(), "--prefix needs a resource with a name, such as --topic");
     if (cluster) {
       all.add(new Resource(ResourceType.CLUSTER, PatternType.LITERAL, NewAcls.CLUSTER_NAME));

@@ -113,10 +113,9 @@ public final class AclCommand {
       AdminSession session, AclArguments arguments, boolean covering) {
     List<AclBinding> all =
         AclOperations.list(session.kafka(), null, null, session::fail)
-            .orElseThrow(
-                () ->
-                    OperationException.conflict(
-                        "The cluster has no authorizer, so it has no ACLs and allows every request. See authorizer.class.name."));
+            .orElseThrow(() ->
+                OperationException.conflict(
+                    "The cluster has no authorizer, so it has no ACLs and allows every request. See authorizer.class.name."));
     arguments.resolve(all);
     return all.stream().filter(arguments.filter(covering)).toList();
   }

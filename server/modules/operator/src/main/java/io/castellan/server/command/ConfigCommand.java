@@ -59,11 +59,10 @@ public final class ConfigCommand {
           .forEach(key -> session.fail(BrokerConfigKeys.absence(key, known)));
       List<BrokerSetting> shown =
           settings.stream()
-              .filter(
-                  each ->
-                      keys.isEmpty()
-                          ? all || each.source() != ConfigResource.Source.DEFAULT
-                          : keys.contains(each.name()))
+              .filter(each ->
+                  keys.isEmpty()
+                      ? all || each.source() != ConfigResource.Source.DEFAULT
+                      : keys.contains(each.name()))
               .toList();
       session.print(shown, () -> table(shown).print(call.terminal()));
       return session.finish();
@@ -107,9 +106,8 @@ public final class ConfigCommand {
     public int run(Invocation call) throws IOException {
       List<ConfigEdit> edits = new ArrayList<>();
       KeyValueOperands.parse(settings)
-          .forEach(
-              (key, value) ->
-                  edits.add(AdminOptions.valid(() -> BrokerConfigKeys.edit(key, value))));
+          .forEach((key, value) ->
+              edits.add(AdminOptions.valid(() -> BrokerConfigKeys.edit(key, value))));
       return change.run(call, edits, force, false);
     }
   }
@@ -130,9 +128,8 @@ public final class ConfigCommand {
     public int run(Invocation call) throws IOException {
       List<ConfigEdit> edits =
           keys.stream()
-              .map(
-                  key ->
-                      new ConfigEdit(AdminOptions.valid(() -> BrokerConfigKeys.checked(key)), null))
+              .map(key ->
+                  new ConfigEdit(AdminOptions.valid(() -> BrokerConfigKeys.checked(key)), null))
               .toList();
       return change.run(call, edits, false, ifExists);
     }

@@ -118,13 +118,12 @@ public final class LagCommand implements CommandAction {
   private void print(LagReport report, LagTable table, Terminal terminal) {
     List<JsonRow> rows =
         report.entries().stream()
-            .map(
-                each ->
-                    new JsonRow(
-                        each.group(),
-                        each.partition().topic(),
-                        each.partition().partition(),
-                        each.position().lag(each.log())))
+            .map(each ->
+                new JsonRow(
+                    each.group(),
+                    each.partition().topic(),
+                    each.partition().partition(),
+                    each.position().lag(each.log())))
             .sorted(Comparator.comparingLong(JsonRow::lag).reversed())
             .toList();
     output.print(terminal, rows, () -> table.print(report.entries(), System.nanoTime()));

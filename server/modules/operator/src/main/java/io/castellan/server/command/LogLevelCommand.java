@@ -123,10 +123,8 @@ public final class LogLevelCommand {
     for (LogLevels before : present) {
       try {
         LogLevels after = before.change(session.kafka(), loggers, level);
-        loggers.forEach(
-            name ->
-                table.add(
-                    before.broker(), name, before.get(name).level(), after.get(name).level()));
+        loggers.forEach(name ->
+            table.add(before.broker(), name, before.get(name).level(), after.get(name).level()));
         changed.add(after);
       } catch (OperationException e) {
         session.failed("broker " + before.broker(), e);

@@ -62,9 +62,8 @@ public final class ProfileCommand {
       Profiles profiles = new Profiles(call.environment());
       List<Summary> all = profiles.names().stream().map(name -> summarize(profiles, name)).toList();
       TextTable table = new TextTable("PROFILE", "CURRENT", "BROKERS", "PROTOCOL", "USER");
-      all.forEach(
-          row ->
-              table.add(row.name, row.current ? "yes" : "", row.servers, row.protocol, row.user));
+      all.forEach(row ->
+          table.add(row.name, row.current ? "yes" : "", row.servers, row.protocol, row.user));
       output.print(call.terminal(), all, () -> table.print(call.terminal()));
       List<String> problems = all.stream().map(Summary::problem).filter(Objects::nonNull).toList();
       problems.forEach(call.terminal()::notice);
@@ -176,17 +175,14 @@ public final class ProfileCommand {
     Path file = profiles.existing(name);
     Map<String, String> written = new ConfigFileEditor(file).values();
     Map<String, String> shown = new TreeMap<>();
-    written.forEach(
-        (key, value) -> {
-          // A line that has lost its continuation mark makes a key of a piece of a secret.
-          if (key.matches("[a-z]+([._][a-z0-9]+)+|acks")) {
-            shown.put(
-                key,
-                key.matches(PUBLIC_KEYS)
-                    ? value.replaceAll("(?s)//.*@", "//[hidden]@")
-                    : "[hidden]");
-          }
-        });
+    written.forEach((key, value) -> {
+      // A line that has lost its continuation mark makes a key of a piece of a secret.
+      if (key.matches("[a-z]+([._][a-z0-9]+)+|acks")) {
+        shown.put(
+            key,
+            key.matches(PUBLIC_KEYS) ? value.replaceAll("(?s)//.*@", "//[hidden]@") : "[hidden]");
+      }
+    });
     return new Details(name, file.toString(), userOf(written.get("sasl.jaas.config")), shown);
   }
 

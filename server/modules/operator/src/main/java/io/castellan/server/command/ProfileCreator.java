@@ -119,11 +119,10 @@ final class ProfileCreator implements CommandAction {
       entries.putAll(
           ClientProperties.read(imported, call.environment(), call.terminal()::notice).written());
       // A profile is used from any directory.
-      entries.replaceAll(
-          (key, value) ->
-              key.endsWith(".location") && !value.isBlank() && !value.contains("${")
-                  ? Path.of(value).toAbsolutePath().toString()
-                  : value);
+      entries.replaceAll((key, value) ->
+          key.endsWith(".location") && !value.isBlank() && !value.contains("${")
+              ? Path.of(value).toAbsolutePath().toString()
+              : value);
     }
     setAddresses(call);
     setTls();

@@ -102,11 +102,10 @@ public final class ProvisionCommand implements CommandAction {
 
   private static String summary(Report report) {
     return Stream.of(Status.values())
-        .map(
-            status ->
-                report.results.stream().filter(each -> each.status() == status).count()
-                    + " "
-                    + label(status, report.dryRun))
+        .map(status ->
+            report.results.stream().filter(each -> each.status() == status).count()
+                + " "
+                + label(status, report.dryRun))
         .collect(
             Collectors.joining(
                 ", ",

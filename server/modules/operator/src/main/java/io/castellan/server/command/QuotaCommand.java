@@ -127,9 +127,8 @@ public final class QuotaCommand {
       ClientQuotaTarget target = clients.required();
       List<ClientQuota> wanted = new ArrayList<>();
       KeyValueOperands.parse(limits)
-          .forEach(
-              (key, limit) ->
-                  wanted.add(AdminOptions.valid(() -> ClientQuota.parse(target, key, limit))));
+          .forEach((key, limit) ->
+              wanted.add(AdminOptions.valid(() -> ClientQuota.parse(target, key, limit))));
       AdminSession session = options.open(call);
       List<ClientQuota> present = quotasOf(session, target);
       var table = new TextTable("QUOTA", "FROM", "TO");
@@ -141,12 +140,10 @@ public final class QuotaCommand {
       session.preview(table);
       wanted.stream()
           .filter(ClientQuota::seemsToLackUnit)
-          .forEach(
-              quota ->
-                  call.terminal()
-                      .notice(
-                          quota.key()
-                              + " allows almost nothing. For more, add a unit, as in 10MiB."));
+          .forEach(quota ->
+              call.terminal()
+                  .notice(
+                      quota.key() + " allows almost nothing. For more, add a unit, as in 10MiB."));
       List<String> risks = new ArrayList<>();
       if (target.hasDefault()) {
         risks.add(QuotaOperations.DEFAULT_RISK);

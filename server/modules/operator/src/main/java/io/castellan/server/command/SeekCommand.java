@@ -71,11 +71,10 @@ final class SeekCommand implements CommandAction {
   @Override
   public int run(Invocation call) throws IOException {
     OffsetReset reset = reset(call.terminal());
-    topics.forEach(
-        topic ->
-            AdminOptions.require(
-                topic.matches("[^:,]+(:\\d{1,9}(,\\d{1,9})*+)?"),
-                "--topic takes one topic, such as orders or orders:0,1. Repeat it for more"));
+    topics.forEach(topic ->
+        AdminOptions.require(
+            topic.matches("[^:,]+(:\\d{1,9}(,\\d{1,9})*+)?"),
+            "--topic takes one topic, such as orders or orders:0,1. Repeat it for more"));
     AdminOptions.require(
         !create || (!id.isEmpty() && id.equals(id.strip())),
         "A new group needs an id, without white space around it");
@@ -115,14 +114,13 @@ final class SeekCommand implements CommandAction {
       return new OffsetReset(Target.SHIFT, Objects.requireNonNull(shiftBy));
     }
     ReadBound place =
-        AdminOptions.valid(
-            () ->
-                ReadBound.parse(
-                    "--to",
-                    text,
-                    System.currentTimeMillis(),
-                    ZoneId.systemDefault(),
-                    terminal::notice));
+        AdminOptions.valid(() ->
+            ReadBound.parse(
+                "--to",
+                text,
+                System.currentTimeMillis(),
+                ZoneId.systemDefault(),
+                terminal::notice));
     Target target =
         switch (place.kind()) {
           case START -> Target.EARLIEST;

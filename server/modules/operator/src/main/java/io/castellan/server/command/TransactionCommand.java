@@ -112,13 +112,12 @@ public final class TransactionCommand {
       found.stream()
           .filter(open -> open.status() == Status.HANGING)
           .findFirst()
-          .ifPresent(
-              first ->
-                  call.terminal()
-                      .notice(
-                          "No coordinator will end a hanging transaction. To discard the first one's records, run: "
-                              + HangingTransaction.of(first).abortCommand()
-                              + options.cluster.asArguments()));
+          .ifPresent(first ->
+              call.terminal()
+                  .notice(
+                      "No coordinator will end a hanging transaction. To discard the first one's records, run: "
+                          + HangingTransaction.of(first).abortCommand()
+                          + options.cluster.asArguments()));
       if (found.isEmpty() && (selection.id != null || selection.producerId != null)) {
         call.terminal().notice("This producer has no such transaction that you may see.");
       }

@@ -184,9 +184,8 @@ public final class UserCommand {
               .filter(user -> names.contains(user.name()) && chosen.contains(user.mechanism()))
               .toList();
       Map<String, List<String>> byUser = new TreeMap<>();
-      found.forEach(
-          user ->
-              byUser.computeIfAbsent(user.name(), name -> new ArrayList<>()).add(user.mechanism()));
+      found.forEach(user ->
+          byUser.computeIfAbsent(user.name(), name -> new ArrayList<>()).add(user.mechanism()));
       for (String name : names) {
         if (!byUser.containsKey(name)) {
           if (!existing.contains(name)) {
@@ -213,10 +212,9 @@ public final class UserCommand {
         session.confirm(
             confirmation, "delete " + part + AdminSession.subject("user", byUser.keySet()));
       }
-      byUser.forEach(
-          (name, own) ->
-              session.change(
-                  "Deleted", part + "user", name, () -> operations(session).delete(name, own)));
+      byUser.forEach((name, own) ->
+          session.change(
+              "Deleted", part + "user", name, () -> operations(session).delete(name, own)));
       return session.finishChanges();
     }
   }

@@ -99,13 +99,12 @@ final class YamlFields {
   void allowAnchorsAnd(String text, String... keys) {
     fields
         .entrySet()
-        .removeIf(
-            field ->
-                !List.of(keys).contains(field.getKey())
-                    && (field.getKey().matches("(x-|\\.).*")
-                        || (holdsAnchors(field.getValue(), text)
-                            && ConfigNameTypoSuggester.nearest(field.getKey(), List.of(keys))
-                                == null)));
+        .removeIf(field ->
+            !List.of(keys).contains(field.getKey())
+                && (field.getKey().matches("(x-|\\.).*")
+                    || (holdsAnchors(field.getValue(), text)
+                        && ConfigNameTypoSuggester.nearest(field.getKey(), List.of(keys))
+                            == null)));
     allow(keys);
   }
 

@@ -55,11 +55,10 @@ public final class Acceptance {
   /** Returns whether {@code --accept} itself covers a difference. */
   public boolean isNamed(Difference difference) {
     return names.stream()
-        .anyMatch(
-            name ->
-                name.endsWith("*")
-                    ? difference.name().startsWith(name.substring(0, name.length() - 1))
-                    : difference.name().equals(name));
+        .anyMatch(name ->
+            name.endsWith("*")
+                ? difference.name().startsWith(name.substring(0, name.length() - 1))
+                : difference.name().equals(name));
   }
 
   /** Returns the differences that fail the command. */
@@ -93,13 +92,12 @@ public final class Acceptance {
     differences.stream()
         .distinct()
         .collect(Collectors.groupingBy(Difference::name, LinkedHashMap::new, Collectors.toList()))
-        .forEach(
-            (name, alike) -> {
-              alike.stream().limit(maxAlike).forEach(each -> lines.add(each.toString()));
-              if (alike.size() > maxAlike) {
-                lines.add("[%s] And %d more.".formatted(name, alike.size() - maxAlike));
-              }
-            });
+        .forEach((name, alike) -> {
+          alike.stream().limit(maxAlike).forEach(each -> lines.add(each.toString()));
+          if (alike.size() > maxAlike) {
+            lines.add("[%s] And %d more.".formatted(name, alike.size() - maxAlike));
+          }
+        });
     return lines;
   }
 }

@@ -88,14 +88,13 @@ public final class ClusterLogs {
         }
       }
     }
-    missing.forEach(
-        id ->
-            failures.onFailure(
-                id,
-                failure(
-                    errors.getOrDefault(id.topic(), ErrorCode.LEADER_NOT_AVAILABLE.code()),
-                    null,
-                    "find it in")));
+    missing.forEach(id ->
+        failures.onFailure(
+            id,
+            failure(
+                errors.getOrDefault(id.topic(), ErrorCode.LEADER_NOT_AVAILABLE.code()),
+                null,
+                "find it in")));
     return found;
   }
 
@@ -139,14 +138,13 @@ public final class ClusterLogs {
             PartitionLeaders.at(ids, timestamp),
             readCommitted,
             (led, failure) -> led.forEach(id -> failures.onFailure(id, failure)))
-        .forEach(
-            (id, found) -> {
-              if (found.error() == ErrorCode.NONE) {
-                offsets.put(id, found.offset());
-              } else {
-                failures.onFailure(id, failure(found.error().code(), null, "list its offsets in"));
-              }
-            });
+        .forEach((id, found) -> {
+          if (found.error() == ErrorCode.NONE) {
+            offsets.put(id, found.offset());
+          } else {
+            failures.onFailure(id, failure(found.error().code(), null, "list its offsets in"));
+          }
+        });
     return offsets;
   }
 

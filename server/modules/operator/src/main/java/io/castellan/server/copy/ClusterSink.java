@@ -53,30 +53,27 @@ public final class ClusterSink implements BatchSink {
   public Map<PartitionId, CopyTail> open(Collection<PartitionId> ids, PartitionFailures failures) {
     List<PartitionId> supported = new ArrayList<>();
     logs.byLeader(logs.locate(ids, failures))
-        .forEach(
-            (broker, led) -> {
-              try {
-                requireSupport(client, broker);
-                supported.addAll(led);
-              } catch (ClusterException e) {
-                led.forEach(id -> failures.onFailure(id, e));
-              }
-            });
+        .forEach((broker, led) -> {
+          try {
+            requireSupport(client, broker);
+            supported.addAll(led);
+          } catch (ClusterException e) {
+            led.forEach(id -> failures.onFailure(id, e));
+          }
+        });
     Map<PartitionId, CopyTail> tails = new HashMap<>();
     Map<PartitionId, Long> ends = new HashMap<>();
     logs.ends(supported, failures)
-        .forEach(
-            (id, end) -> {
-              if (end == 0) {
-                tails.put(id, CopyTail.NEW);
-              } else {
-                ends.put(id, end);
-              }
-            });
+        .forEach((id, end) -> {
+          if (end == 0) {
+            tails.put(id, CopyTail.NEW);
+          } else {
+            ends.put(id, end);
+          }
+        });
     logs.fingerprints(ends, failures)
-        .forEach(
-            (id, fingerprint) ->
-                tails.put(id, new CopyTail(requireNonNull(ends.get(id)), fingerprint, false)));
+        .forEach((id, fingerprint) ->
+            tails.put(id, new CopyTail(requireNonNull(ends.get(id)), fingerprint, false)));
     return tails;
   }
 
@@ -86,31 +83,29 @@ public final class ClusterSink implements BatchSink {
     Map<PartitionId, ClusterException> failures = new ConcurrentHashMap<>();
     List<CompletableFuture<?>> responses = new ArrayList<>();
     logs.byLeader(appends.keySet())
-        .forEach(
-            (broker, led) -> {
-              Map<PartitionId, ByteBuf> records = new HashMap<>();
-              for (PartitionId id : led) {
-                Append append = requireNonNull(appends.get(id));
-                records.put(
-                    id,
-                    CopyAppend.of(
-                        marks.apply(id.topic()),
-                        append.chunk().from(),
-                        append.expectedEnd() == 0,
-                        append.chunk().batches()));
-              }
-              responses.add(
-                  logs.send(broker, TopicCalls.produce(records, ClusterClient.ADMIN_TIMEOUT_MS))
-                      .thenAccept(response -> collect(response, failures))
-                      .exceptionally(
-                          e -> {
-                            if (!(e.getCause() instanceof ClusterException failure)) {
-                              throw new IllegalStateException(e);
-                            }
-                            led.forEach(id -> failures.put(id, failure));
-                            return null;
-                          }));
-            });
+        .forEach((broker, led) -> {
+          Map<PartitionId, ByteBuf> records = new HashMap<>();
+          for (PartitionId id : led) {
+            Append append = requireNonNull(appends.get(id));
+            records.put(
+                id,
+                CopyAppend.of(
+                    marks.apply(id.topic()),
+                    append.chunk().from(),
+                    append.expectedEnd() == 0,
+                    append.chunk().batches()));
+          }
+          responses.add(
+              logs.send(broker, TopicCalls.produce(records, ClusterClient.ADMIN_TIMEOUT_MS))
+                  .thenAccept(response -> collect(response, failures))
+                  .exceptionally(e -> {
+                    if (!(e.getCause() instanceof ClusterException failure)) {
+                      throw new IllegalStateException(e);
+                    }
+                    led.forEach(id -> failures.put(id, failure));
+                    return null;
+                  }));
+        });
     return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> failures);
   }

@@ -87,31 +87,29 @@ public final class ClusterSource implements BatchSource {
     Map<PartitionId, Long> ends = logs.ends(stables.keySet(), failures);
     Map<PartitionId, Long> overlaps = new HashMap<>();
     Map<PartitionId, Long> fingerprints = new HashMap<>();
-    ends.forEach(
-        (id, end) -> {
-          long copyEnd = requireNonNull(copyEnds.get(id));
-          if (copyEnd > end || copyEnd <= requireNonNull(starts.get(id))) {
-            fingerprints.put(id, CopyTail.UNKNOWN);
-          } else if (copyEnd > requireNonNull(stables.get(id))) {
-            failures.onFailure(
-                id,
-                ClusterException.unavailable(
-                    "The source has an open transaction before the copy's end."));
-          } else {
-            overlaps.put(id, copyEnd);
-          }
-        });
+    ends.forEach((id, end) -> {
+      long copyEnd = requireNonNull(copyEnds.get(id));
+      if (copyEnd > end || copyEnd <= requireNonNull(starts.get(id))) {
+        fingerprints.put(id, CopyTail.UNKNOWN);
+      } else if (copyEnd > requireNonNull(stables.get(id))) {
+        failures.onFailure(
+            id,
+            ClusterException.unavailable(
+                "The source has an open transaction before the copy's end."));
+      } else {
+        overlaps.put(id, copyEnd);
+      }
+    });
     fingerprints.putAll(logs.fingerprints(overlaps, failures));
     Map<PartitionId, SourceLog> opened = new HashMap<>();
-    fingerprints.forEach(
-        (id, fingerprint) ->
-            opened.put(
-                id,
-                new SourceLog(
-                    requireNonNull(starts.get(id)),
-                    requireNonNull(stables.get(id)),
-                    requireNonNull(ends.get(id)),
-                    fingerprint)));
+    fingerprints.forEach((id, fingerprint) ->
+        opened.put(
+            id,
+            new SourceLog(
+                requireNonNull(starts.get(id)),
+                requireNonNull(stables.get(id)),
+                requireNonNull(ends.get(id)),
+                fingerprint)));
     return opened;
   }
 
@@ -125,12 +123,11 @@ public final class ClusterSource implements BatchSource {
         (int)
             Math.min(
                 MAX_FETCH_BYTES, 1 + Math.min(ALL_FETCHES_BYTES, bytesPerSecond) / byLeader.size());
-    byLeader.forEach(
-        (broker, ids) -> {
-          if (!fetcher.isFetching(broker)) {
-            fetch(broker, ids, wanted, maxBytes);
-          }
-        });
+    byLeader.forEach((broker, ids) -> {
+      if (!fetcher.isFetching(broker)) {
+        fetch(broker, ids, wanted, maxBytes);
+      }
+    });
     Map<PartitionId, Chunk> chunks = new HashMap<>();
     lingers = true;
     for (var response = fetcher.poll(READ_WAIT_MS); response != null; response = fetcher.poll(0)) {

@@ -93,13 +93,12 @@ public record ClusterTopics(
   /** Returns a difference for each topic whose config is unknown. */
   public List<Difference> unknownConfigs() {
     return unconfigured.stream()
-        .map(
-            name ->
-                Difference.Kind.CONFIG.of(
-                    name,
-                    "The source does not tell the config of topic "
-                        + name
-                        + ". Its copy keeps all records, unless --topic-config says otherwise."))
+        .map(name ->
+            Difference.Kind.CONFIG.of(
+                name,
+                "The source does not tell the config of topic "
+                    + name
+                    + ". Its copy keeps all records, unless --topic-config says otherwise."))
         .toList();
   }
 

@@ -187,11 +187,10 @@ public final class Copier {
   private void reopen() throws IOException {
     List<PartitionId> due =
         cursors().stream()
-            .filter(
-                cursor ->
-                    cursor.state != State.COPYING
-                        && cursor.writesInFlight == 0
-                        && now() >= cursor.retryAtMs)
+            .filter(cursor ->
+                cursor.state != State.COPYING
+                    && cursor.writesInFlight == 0
+                    && now() >= cursor.retryAtMs)
             .map(cursor -> cursor.id)
             .toList();
     if (due.isEmpty()) {
@@ -204,10 +203,8 @@ public final class Copier {
       tails.forEach((id, tail) -> ends.put(id, tail.end()));
       source
           .open(ends, this::fail)
-          .forEach(
-              (id, log) ->
-                  resume(
-                      requireNonNull(cursors.get(id)), requireNonNull(tails.get(id)), log, gaps));
+          .forEach((id, log) ->
+              resume(requireNonNull(cursors.get(id)), requireNonNull(tails.get(id)), log, gaps));
     } catch (ClusterException e) {
       due.forEach(id -> fail(id, e));
     }
@@ -284,15 +281,14 @@ public final class Copier {
     write.ends.keySet().stream()
         .filter(cursor -> cursor.state == State.COPYING && failures.containsKey(cursor.id))
         .forEach(cursor -> fail(cursor.id, requireNonNull(failures.get(cursor.id))));
-    write.ends.forEach(
-        (cursor, end) -> {
-          cursor.writesInFlight--;
-          if (!failures.containsKey(cursor.id)) {
-            cursor.copied = Math.max(cursor.copied, end);
-            cursor.failures = 0;
-            progressedAtMs = now();
-          }
-        });
+    write.ends.forEach((cursor, end) -> {
+      cursor.writesInFlight--;
+      if (!failures.containsKey(cursor.id)) {
+        cursor.copied = Math.max(cursor.copied, end);
+        cursor.failures = 0;
+        progressedAtMs = now();
+      }
+    });
     copiedBytes.addAndGet(failures.size() < write.ends.size() ? write.size : 0);
     return true;
   }
@@ -311,11 +307,10 @@ public final class Copier {
 
   private boolean isOnlyStopped(CopyCursor cursor) {
     return cursors().stream()
-        .noneMatch(
-            other ->
-                !other.id.equals(cursor.id)
-                    && other.state == State.STOPPED
-                    && other.id.topic().equals(cursor.id.topic()));
+        .noneMatch(other ->
+            !other.id.equals(cursor.id)
+                && other.state == State.STOPPED
+                && other.id.topic().equals(cursor.id.topic()));
   }
 
   private static long now() {

@@ -171,9 +171,8 @@ public final class GroupOffsetCopier {
     List<Commit> commits = new ArrayList<>();
     found
         .offsets()
-        .forEach(
-            (id, at) ->
-                commits.add(new Commit(id.topic(), id.partition(), at.offset(), at.metadata())));
+        .forEach((id, at) ->
+            commits.add(new Commit(id.topic(), id.partition(), at.offset(), at.metadata())));
     commits.removeIf(commit -> !topics.test(commit.topic));
     return commits;
   }
@@ -309,18 +308,16 @@ public final class GroupOffsetCopier {
     for (List<String> some : RequestBatches.of(groups, GROUPS_PER_REQUEST)) {
       target
           .sendToAnyBroker(GroupCalls.coordinators(some))
-          .forEach(
-              (group, found) -> {
-                if (found.error().failed()) {
-                  onFailure.accept(
-                      found
-                          .error()
-                          .toException(
-                              "find the coordinator of group " + group + " in the target"));
-                } else {
-                  coordinators.computeIfAbsent(found.value(), id -> new ArrayList<>()).add(group);
-                }
-              });
+          .forEach((group, found) -> {
+            if (found.error().failed()) {
+              onFailure.accept(
+                  found
+                      .error()
+                      .toException("find the coordinator of group " + group + " in the target"));
+            } else {
+              coordinators.computeIfAbsent(found.value(), id -> new ArrayList<>()).add(group);
+            }
+          });
     }
     return coordinators;
   }

@@ -179,10 +179,9 @@ public final class RegistrySide {
   private static void describe(
       RegistryDiff diff, Map<String, String> refusals, List<Difference> differences) {
     diff.differences()
-        .forEach(
-            (name, text) ->
-                differences.add(
-                    difference(name, (text + " " + refusals.getOrDefault(name, "")).strip())));
+        .forEach((name, text) ->
+            differences.add(
+                difference(name, (text + " " + refusals.getOrDefault(name, "")).strip())));
   }
 
   private static Difference difference(String scope, String text) {

@@ -33,13 +33,12 @@ public final class TargetOptions {
 
   /** Checks the values of {@code --topic-config}. */
   public static void validate(Map<String, String> overrides) {
-    overrides.forEach(
-        (name, value) -> {
-          ConfigKey key = ConfigTable.topic().find(name);
-          if (key == null || name.equals(TopicConfig.COPY_KEY)) {
-            throw new ConfigException("--topic-config cannot set " + name);
-          }
-          key.parse(value);
-        });
+    overrides.forEach((name, value) -> {
+      ConfigKey key = ConfigTable.topic().find(name);
+      if (key == null || name.equals(TopicConfig.COPY_KEY)) {
+        throw new ConfigException("--topic-config cannot set " + name);
+      }
+      key.parse(value);
+    });
   }
 }

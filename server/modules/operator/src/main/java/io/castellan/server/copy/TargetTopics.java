@@ -95,30 +95,29 @@ public final class TargetTopics {
     refusals.clear();
     refusals.putAll(target.failures());
     Map<String, TopicSpec> unmarked = new TreeMap<>();
-    existing.forEach(
-        (name, topic) -> {
-          TopicSpec source = requireNonNull(wanted.get(name));
-          String mark = topic.copyOf();
-          if (mark != null && !source.hasOrigin(mark)) {
-            refuse(
-                name,
-                "is a copy of "
-                    + mark
-                    + ", but the source is "
-                    + source.origin()
-                    + ": it was recreated, or is another. Delete the target's topic to copy it again");
-          } else if (mark == null && (!takesEmpty || isPromoted(name))) {
-            refuse(
-                name,
-                "is not a copy, or has been promoted. If it has never had a record, --use-empty-topics takes it");
-          } else if (topic.partitions() > source.partitions()) {
-            refuse(name, "has more partitions than its source. Delete it to copy it again");
-          } else if (mark == null) {
-            unmarked.put(name, topic);
-          } else {
-            marks.put(name, mark);
-          }
-        });
+    existing.forEach((name, topic) -> {
+      TopicSpec source = requireNonNull(wanted.get(name));
+      String mark = topic.copyOf();
+      if (mark != null && !source.hasOrigin(mark)) {
+        refuse(
+            name,
+            "is a copy of "
+                + mark
+                + ", but the source is "
+                + source.origin()
+                + ": it was recreated, or is another. Delete the target's topic to copy it again");
+      } else if (mark == null && (!takesEmpty || isPromoted(name))) {
+        refuse(
+            name,
+            "is not a copy, or has been promoted. If it has never had a record, --use-empty-topics takes it");
+      } else if (topic.partitions() > source.partitions()) {
+        refuse(name, "has more partitions than its source. Delete it to copy it again");
+      } else if (mark == null) {
+        unmarked.put(name, topic);
+      } else {
+        marks.put(name, mark);
+      }
+    });
     refuseUnlessEmpty(unmarked);
     return refusals;
   }
@@ -131,12 +130,11 @@ public final class TargetTopics {
     ClusterLogs logs = new ClusterLogs(client, "target");
     PartitionFailures failures = (id, e) -> refusals.put(id.topic(), id + ": " + e.getMessage());
     logs.ends(logs.locate(TopicSpec.partitionsOf(topics), failures), failures)
-        .forEach(
-            (id, end) -> {
-              if (end > 0) {
-                refuse(id.topic(), "has other data. Delete it, or leave it out with --exclude");
-              }
-            });
+        .forEach((id, end) -> {
+          if (end > 0) {
+            refuse(id.topic(), "has other data. Delete it, or leave it out with --exclude");
+          }
+        });
   }
 
   /** Sets up the topics that {@link #check} has accepted, and returns all refusals. */
@@ -144,31 +142,29 @@ public final class TargetTopics {
     List<TopicDraft> created = new ArrayList<>();
     Map<String, List<ConfigEdit>> changes = new TreeMap<>();
     adopt(wanted);
-    wanted.forEach(
-        (name, source) -> {
-          TopicSpec topic = existing.get(name);
-          if (refusals.containsKey(name)) {
-            return;
-          }
-          if (topic == null) {
-            created.add(creation(name, source));
-          } else {
-            changes.put(name, changes(name, topic, config(name, source, topic.replicas())));
-            if (topic.partitions() < source.partitions()) {
-              grow(name, source.partitions());
-            }
-          }
-        });
+    wanted.forEach((name, source) -> {
+      TopicSpec topic = existing.get(name);
+      if (refusals.containsKey(name)) {
+        return;
+      }
+      if (topic == null) {
+        created.add(creation(name, source));
+      } else {
+        changes.put(name, changes(name, topic, config(name, source, topic.replicas())));
+        if (topic.partitions() < source.partitions()) {
+          grow(name, source.partitions());
+        }
+      }
+    });
     changes.values().removeIf(List::isEmpty);
     TopicMarks.alter(client, changes)
-        .forEach(
-            (name, failure) -> {
-              if (requireNonNull(existing.get(name)).copyOf() == null) {
-                refusals.put(name, failure);
-              } else {
-                report.notice(failure);
-              }
-            });
+        .forEach((name, failure) -> {
+          if (requireNonNull(existing.get(name)).copyOf() == null) {
+            refusals.put(name, failure);
+          } else {
+            report.notice(failure);
+          }
+        });
     int largest =
         created.stream()
             .mapToInt(topic -> topic.partitions() + topic.config().size())
@@ -238,18 +234,15 @@ public final class TargetTopics {
   private void create(List<TopicDraft> topics, Map<String, TopicSpec> wanted) {
     var results =
         client.sendToController(TopicAdminCalls.create(topics, ClusterClient.ADMIN_TIMEOUT_MS));
-    results.forEach(
-        (name, error) -> {
-          // If another has created it meanwhile, its leaders check the mark.
-          if (error.is(
-              ErrorCode.NONE, ErrorCode.REQUEST_TIMED_OUT, ErrorCode.TOPIC_ALREADY_EXISTS)) {
-            marks.put(name, requireNonNull(wanted.get(name)).origin());
-          } else {
-            String hint =
-                error.is(ErrorCode.INVALID_CONFIG) ? " --topic-config replaces a value." : "";
-            refusals.put(name, error.describe("create topic " + name + " in the target") + hint);
-          }
-        });
+    results.forEach((name, error) -> {
+      // If another has created it meanwhile, its leaders check the mark.
+      if (error.is(ErrorCode.NONE, ErrorCode.REQUEST_TIMED_OUT, ErrorCode.TOPIC_ALREADY_EXISTS)) {
+        marks.put(name, requireNonNull(wanted.get(name)).origin());
+      } else {
+        String hint = error.is(ErrorCode.INVALID_CONFIG) ? " --topic-config replaces a value." : "";
+        refusals.put(name, error.describe("create topic " + name + " in the target") + hint);
+      }
+    });
   }
 
   private void grow(String name, int partitions) {

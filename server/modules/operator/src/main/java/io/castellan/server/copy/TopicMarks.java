@@ -75,10 +75,8 @@ public final class TopicMarks {
       var edits = some.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
       var errors = client.sendToAnyBroker(ConfigCalls.alterTopics(edits, false));
       errors.values().removeIf(error -> !error.failed());
-      errors.forEach(
-          (name, e) ->
-              failures.put(
-                  name, e.describe("change the config of topic " + name + " in the target")));
+      errors.forEach((name, e) ->
+          failures.put(name, e.describe("change the config of topic " + name + " in the target")));
     }
     return failures;
   }

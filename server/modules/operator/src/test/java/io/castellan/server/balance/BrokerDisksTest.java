@@ -58,9 +58,8 @@ class BrokerDisksTest {
         expected,
         new BrokerDisks(response)
             .describe(1, null, Set.of(), id -> true, false).disks().stream()
-                .map(
-                    disk ->
-                        disk.name() + "=" + disk.foreignBytes() + (disk.mayBeShared() ? "?" : ""))
+                .map(disk ->
+                    disk.name() + "=" + disk.foreignBytes() + (disk.mayBeShared() ? "?" : ""))
                 .collect(Collectors.joining(" ")));
   }
 }

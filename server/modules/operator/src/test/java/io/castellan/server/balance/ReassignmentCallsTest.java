@@ -60,10 +60,8 @@ class ReassignmentCallsTest {
       short failed = ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE.code();
       var results =
           partitions.stream()
-              .map(
-                  i ->
-                      new ElectLeaders.Response.PartitionResult(
-                          i, i % LIMIT == 0 ? failed : OK, null))
+              .map(i ->
+                  new ElectLeaders.Response.PartitionResult(i, i % LIMIT == 0 ? failed : OK, null))
               .toList();
       return new ElectLeaders.Response(
           0, OK, List.of(new ElectLeaders.Response.ReplicaElectionResult("t", results)));

@@ -148,13 +148,12 @@ public final class SchemaJson {
 
   private static JsonMapper.Builder mapper(int maxDepth) {
     JsonFactory factory =
-        JsonFactories.uncached(
-            limits ->
-                limits
-                    .maxNestingDepth(maxDepth)
-                    .maxNumberLength(MAX_DIGITS)
-                    // A value in an object comes with a name.
-                    .maxTokenCount(2L * SchemaLimits.MAX_VALUES));
+        JsonFactories.uncached(limits ->
+            limits
+                .maxNestingDepth(maxDepth)
+                .maxNumberLength(MAX_DIGITS)
+                // A value in an object comes with a name.
+                .maxTokenCount(2L * SchemaLimits.MAX_VALUES));
     return JsonMappers.strict(factory)
         .nodeFactory(new BoundedNumbers())
         .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)

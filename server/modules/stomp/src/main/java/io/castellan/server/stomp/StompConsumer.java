@@ -97,11 +97,10 @@ final class StompConsumer implements QueueClient.Receiver {
         .worker
         .queues(source)
         .consume(source, options, this)
-        .thenCompose(
-            started -> {
-              subscription = started;
-              return cancelled ? cancel() : completedFuture(null);
-            });
+        .thenCompose(started -> {
+          subscription = started;
+          return cancelled ? cancel() : completedFuture(null);
+        });
   }
 
   void consumeReplies() {

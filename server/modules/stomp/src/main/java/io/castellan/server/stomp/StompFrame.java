@@ -81,14 +81,13 @@ record StompFrame(String command, Map<String, String> headers, byte[] body) {
   /** Returns the frame with its {@code content-length}. A large body is shared, not copied. */
   ByteBuf encode() {
     StringBuilder head = new StringBuilder(FRAME_BYTES).append(command).append('\n');
-    headers.forEach(
-        (name, value) -> {
-          // NUL has no escape, and clients would take what follows it for another frame.
-          if (name.indexOf(0) < 0 && value.indexOf(0) < 0) {
-            escape(name, head).append(':');
-            escape(value, head).append('\n');
-          }
-        });
+    headers.forEach((name, value) -> {
+      // NUL has no escape, and clients would take what follows it for another frame.
+      if (name.indexOf(0) < 0 && value.indexOf(0) < 0) {
+        escape(name, head).append(':');
+        escape(value, head).append('\n');
+      }
+    });
     if (body.length > 0) {
       head.append("content-length:").append(body.length).append('\n');
     }

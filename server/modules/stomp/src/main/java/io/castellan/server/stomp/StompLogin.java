@@ -78,11 +78,9 @@ record StompLogin(
         .map(String::strip)
         .filter(VERSIONS::contains)
         .max(Comparator.naturalOrder())
-        .orElseThrow(
-            () ->
-                StompException.refusal(
-                    "Version mismatch",
-                    "Supported versions are " + String.join(",", VERSIONS) + "\n"));
+        .orElseThrow(() ->
+            StompException.refusal(
+                "Version mismatch", "Supported versions are " + String.join(",", VERSIONS) + "\n"));
   }
 
   /** RabbitMQ counts whole seconds. */

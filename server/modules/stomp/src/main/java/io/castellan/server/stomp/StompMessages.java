@@ -57,13 +57,11 @@ final class StompMessages {
     Map<String, FieldValue> headers = new LinkedHashMap<>();
     frame
         .headers()
-        .forEach(
-            (name, value) -> {
-              if (!MAPPED.contains(name)) {
-                headers.put(
-                    StompException.checkShort("A header's name", name), FieldValue.of(value));
-              }
-            });
+        .forEach((name, value) -> {
+          if (!MAPPED.contains(name)) {
+            headers.put(StompException.checkShort("A header's name", name), FieldValue.of(value));
+          }
+        });
     Long priority = frame.number("priority", 0, 255);
     BasicProperties properties =
         new BasicProperties(
@@ -132,13 +130,12 @@ final class StompMessages {
         .with("app-id", properties.appId());
     requireNonNullElse(properties.headers(), FieldTable.EMPTY)
         .entries()
-        .forEach(
-            (name, value) -> {
-              boolean isText = value.asString() != null || value.asLong() != null;
-              if (isText && !name.isEmpty() && !RESERVED.contains(name)) {
-                frame.with(name, value.value());
-              }
-            });
+        .forEach((name, value) -> {
+          boolean isText = value.asString() != null || value.asLong() != null;
+          if (isText && !name.isEmpty() && !RESERVED.contains(name)) {
+            frame.with(name, value.value());
+          }
+        });
     return frame;
   }
 }

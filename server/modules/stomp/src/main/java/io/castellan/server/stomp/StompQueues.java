@@ -120,21 +120,19 @@ final class StompQueues {
             destination.key(),
             FieldTable.EMPTY);
     return declare(name, destination, frame)
-        .thenCompose(
-            queue ->
-                completedFuture(name)
-                    .thenApply(this::readable)
-                    .thenRun(() -> checkWanted(startMs))
-                    .thenCompose(checked -> topology.bind(access, binding, true, client.exclusives))
-                    .thenCompose(bound -> consume.apply(queue))
-                    .exceptionallyCompose(
-                        failure ->
-                            (before == null || before.id() != queue.id())
-                                    && queue.type() == QueueType.CLASSIC
-                                    && (queue.autoDelete()
-                                        || access.definitions().bindingsTo(queue.key()).isEmpty())
-                                ? discard(name, failure)
-                                : failedFuture(failure)));
+        .thenCompose(queue ->
+            completedFuture(name)
+                .thenApply(this::readable)
+                .thenRun(() -> checkWanted(startMs))
+                .thenCompose(checked -> topology.bind(access, binding, true, client.exclusives))
+                .thenCompose(bound -> consume.apply(queue))
+                .exceptionallyCompose(failure ->
+                    (before == null || before.id() != queue.id())
+                            && queue.type() == QueueType.CLASSIC
+                            && (queue.autoDelete()
+                                || access.definitions().bindingsTo(queue.key()).isEmpty())
+                        ? discard(name, failure)
+                        : failedFuture(failure)));
   }
 
   /**
@@ -219,16 +217,14 @@ final class StompQueues {
     Map<String, FieldValue> arguments = new LinkedHashMap<>();
     frame
         .headers()
-        .forEach(
-            (name, value) -> {
-              if (TEXT_ARGUMENTS.contains(name)) {
-                arguments.put(
-                    name,
-                    FieldValue.of(StompException.checkShort("'" + name + "'", value.strip())));
-              } else if (NUMBER_ARGUMENTS.contains(name)) {
-                arguments.put(name, FieldValue.of(requireNonNull(frame.number(name))));
-              }
-            });
+        .forEach((name, value) -> {
+          if (TEXT_ARGUMENTS.contains(name)) {
+            arguments.put(
+                name, FieldValue.of(StompException.checkShort("'" + name + "'", value.strip())));
+          } else if (NUMBER_ARGUMENTS.contains(name)) {
+            arguments.put(name, FieldValue.of(requireNonNull(frame.number(name))));
+          }
+        });
     return FieldTable.of(arguments);
   }
 

@@ -211,21 +211,19 @@ final class StompSubscriptions {
     Map<String, FieldValue> arguments = new LinkedHashMap<>();
     frame
         .headers()
-        .forEach(
-            (name, value) -> {
-              switch (name) {
-                case "x-stream-offset" -> arguments.put(name, streamOffset(value));
-                case "x-stream-filter" ->
-                    arguments.put(
-                        name,
-                        FieldValue.of(Stream.of(value.split(",")).map(FieldValue::of).toList()));
-                case "x-stream-match-unfiltered" ->
-                    arguments.put(name, FieldValue.of(frame.flag(name, false)));
-                case "x-priority" ->
-                    arguments.put(name, FieldValue.of(requireNonNull(frame.number(name))));
-                default -> {}
-              }
-            });
+        .forEach((name, value) -> {
+          switch (name) {
+            case "x-stream-offset" -> arguments.put(name, streamOffset(value));
+            case "x-stream-filter" ->
+                arguments.put(
+                    name, FieldValue.of(Stream.of(value.split(",")).map(FieldValue::of).toList()));
+            case "x-stream-match-unfiltered" ->
+                arguments.put(name, FieldValue.of(frame.flag(name, false)));
+            case "x-priority" ->
+                arguments.put(name, FieldValue.of(requireNonNull(frame.number(name))));
+            default -> {}
+          }
+        });
     return FieldTable.of(arguments);
   }
 

@@ -96,16 +96,15 @@ class StompFaultsTest {
   @AfterEach
   void everySessionEnds() {
     clients.close();
-    Await.eventually(
-        () -> {
-          Connections.Churn churn = server.connections().churn();
-          assertEquals(1, churn.connectionsOpened() - churn.connectionsClosed());
-          assertEquals(1, churn.channelsOpened() - churn.channelsClosed());
-          assertEquals(0, server.broker().memory().arrivals.used());
-          assertEquals(
-              List.of(),
-              server.broker().definitions().all(Queue.class).filter(Queue::autoDelete).toList());
-        });
+    Await.eventually(() -> {
+      Connections.Churn churn = server.connections().churn();
+      assertEquals(1, churn.connectionsOpened() - churn.connectionsClosed());
+      assertEquals(1, churn.channelsOpened() - churn.channelsClosed());
+      assertEquals(0, server.broker().memory().arrivals.used());
+      assertEquals(
+          List.of(),
+          server.broker().definitions().all(Queue.class).filter(Queue::autoDelete).toList());
+    });
   }
 
   private RawStompClient open() throws IOException {
@@ -229,10 +228,9 @@ class StompFaultsTest {
     try {
       Await.strictly(() -> isBlocking());
       publish.execute();
-      Await.strictly(
-          () ->
-              server.connections().describe().get().stream()
-                  .anyMatch(info -> info.state().equals("blocked")));
+      Await.strictly(() ->
+          server.connections().describe().get().stream()
+              .anyMatch(info -> info.state().equals("blocked")));
       check.execute();
     } finally {
       alarms.setDiskLimit(limit);
@@ -301,12 +299,11 @@ class StompFaultsTest {
     server
         .broker()
         .catalog()
-        .listen(
-            (old, now) -> {
-              if (old instanceof Definition.Queue queue && queue.name().equals("late")) {
-                deleted.complete(true);
-              }
-            });
+        .listen((old, now) -> {
+          if (old instanceof Definition.Queue queue && queue.name().equals("late")) {
+            deleted.complete(true);
+          }
+        });
     MemoryLog log = cluster.log("__amqp_definitions", 0);
     log.hold();
     try {

@@ -118,13 +118,12 @@ final class ClientHistory implements AutoCloseable {
   }
 
   void endSession(String clientId) {
-    retry(
-        () -> {
-          try (BlockingMqtt client = mqtt(false)) {
-            assertFalse(client.connect(clientId, false), "A clean session is present");
-            client.disconnect();
-          }
-        });
+    retry(() -> {
+      try (BlockingMqtt client = mqtt(false)) {
+        assertFalse(client.connect(clientId, false), "A clean session is present");
+        client.disconnect();
+      }
+    });
   }
 
   void pause(int ms) {

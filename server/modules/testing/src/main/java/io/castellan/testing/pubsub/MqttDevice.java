@@ -41,11 +41,10 @@ final class MqttDevice {
   }
 
   MqttDevice subscribe(String filter, int qos) {
-    history.retry(
-        () -> {
-          cut();
-          connected().subscribe(filter, qos);
-        });
+    history.retry(() -> {
+      cut();
+      connected().subscribe(filter, qos);
+    });
     return this;
   }
 
@@ -67,28 +66,26 @@ final class MqttDevice {
 
   /** Handles up to this many of the packets that have arrived. */
   void receive(int limit) {
-    attempt(
-        () -> {
-          BlockingMqtt client = connected();
-          Packet packet;
-          for (int i = 0; i < limit && (packet = client.poll()) != null; i++) {
-            PacketType response = handle(packet);
-            if (response != null) {
-              client.acknowledge(response, packet.id());
-            }
-          }
-        });
+    attempt(() -> {
+      BlockingMqtt client = connected();
+      Packet packet;
+      for (int i = 0; i < limit && (packet = client.poll()) != null; i++) {
+        PacketType response = handle(packet);
+        if (response != null) {
+          client.acknowledge(response, packet.id());
+        }
+      }
+    });
   }
 
   /** Handles a packet, but the connection breaks before the response has left. */
   void loseResponse() {
-    attempt(
-        () -> {
-          Packet packet = connected().poll();
-          if (packet != null) {
-            history.note(id + " loses its " + handle(packet));
-          }
-        });
+    attempt(() -> {
+      Packet packet = connected().poll();
+      if (packet != null) {
+        history.note(id + " loses its " + handle(packet));
+      }
+    });
     cut();
   }
 

@@ -26,13 +26,12 @@ final class MqttOrderLaw {
   }
 
   void check() {
-    history.retry(
-        () -> {
-          try (BlockingMqtt client = history.mqtt(true)) {
-            client.connect(reader, true);
-            client.subscribe(history.name + "/+", 1);
-          }
-        });
+    history.retry(() -> {
+      try (BlockingMqtt client = history.mqtt(true)) {
+        client.connect(reader, true);
+        client.subscribe(history.name + "/+", 1);
+      }
+    });
     List<Door> doors = IntStream.range(0, history.nodes()).mapToObj(Door::new).toList();
     history.steps(STEPS, () -> history.pick(doors).step());
     // A node that was away gets its chance to publish what it still has.

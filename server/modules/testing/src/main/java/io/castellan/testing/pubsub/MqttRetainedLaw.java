@@ -55,13 +55,12 @@ final class MqttRetainedLaw {
 
   private void set(String topic, String value) {
     history.note("retain " + topic + "=" + value);
-    history.retry(
-        () -> {
-          try (BlockingMqtt client = history.mqtt(history.random.nextBoolean())) {
-            client.connect(history.name, false);
-            client.publish(topic, value, true);
-          }
-        });
+    history.retry(() -> {
+      try (BlockingMqtt client = history.mqtt(history.random.nextBoolean())) {
+        client.connect(history.name, false);
+        client.publish(topic, value, true);
+      }
+    });
     values.compute(topic, (key, old) -> value.isEmpty() ? null : value);
   }
 

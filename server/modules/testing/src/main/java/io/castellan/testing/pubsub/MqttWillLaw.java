@@ -38,11 +38,10 @@ final class MqttWillLaw {
     // The last will comes after any that was sent wrongly.
     connectAtOnce(1);
     open.values().forEach(BlockingMqtt::close);
-    history.settle(
-        () -> {
-          List<String> sent = sentWills();
-          return due.stream().filter(will -> !sent.contains(will)).toList();
-        });
+    history.settle(() -> {
+      List<String> sent = sentWills();
+      return due.stream().filter(will -> !sent.contains(will)).toList();
+    });
     if (!history.isFaulty()) {
       List<String> sent = sentWills();
       assertEquals(
@@ -57,20 +56,18 @@ final class MqttWillLaw {
 
   private void step() {
     connectAtOnce(history.random.nextInt(3) == 0 ? 3 : 1);
-    history.settle(
-        () -> {
-          open.values().removeIf(BlockingMqtt::isClosed);
-          return open.size() > 1 ? List.of("one owner among " + open.keySet()) : List.of();
-        });
+    history.settle(() -> {
+      open.values().removeIf(BlockingMqtt::isClosed);
+      return open.size() > 1 ? List.of("one owner among " + open.keySet()) : List.of();
+    });
     assertTrue(history.isFaulty() || open.size() == 1, "No connection has won");
     List<String> sent = sentWills();
-    open.forEach(
-        (will, client) -> {
-          assertTrue(
-              history.isFaulty() || !sent.contains(will),
-              will + " came while its client was connected");
-          history.attempt(() -> end(will, client));
-        });
+    open.forEach((will, client) -> {
+      assertTrue(
+          history.isFaulty() || !sent.contains(will),
+          will + " came while its client was connected");
+      history.attempt(() -> end(will, client));
+    });
   }
 
   private void connectAtOnce(int rivals) {
@@ -79,25 +76,23 @@ final class MqttWillLaw {
       String will = history.name + "/" + count++;
       boolean clean = history.random.nextBoolean();
       history.note(will + " connects, clean=" + clean);
-      history.attempt(
-          () -> {
-            BlockingMqtt client = history.mqtt(history.random.nextBoolean());
-            client.sendConnect(history.name, clean, clean ? 0 : BlockingMqtt.DAY_SECONDS, will);
-            connecting.put(will, client);
-          });
+      history.attempt(() -> {
+        BlockingMqtt client = history.mqtt(history.random.nextBoolean());
+        client.sendConnect(history.name, clean, clean ? 0 : BlockingMqtt.DAY_SECONDS, will);
+        connecting.put(will, client);
+      });
     }
-    connecting.forEach(
-        (will, client) -> {
-          try {
-            client.awaitConnAck();
-            open.put(will, client);
-            due.add(will);
-          } catch (IOException e) {
-            assertTrue(history.isFaulty() || rivals > 1, will + " was refused: " + e);
-            history.note(will + " has lost before its CONNACK: " + e);
-            client.close();
-          }
-        });
+    connecting.forEach((will, client) -> {
+      try {
+        client.awaitConnAck();
+        open.put(will, client);
+        due.add(will);
+      } catch (IOException e) {
+        assertTrue(history.isFaulty() || rivals > 1, will + " was refused: " + e);
+        history.note(will + " has lost before its CONNACK: " + e);
+        client.close();
+      }
+    });
   }
 
   private void end(String will, BlockingMqtt client) throws IOException {

@@ -46,14 +46,13 @@ public record ZkLeaderReplicationStatus(
     long nowMs = ensemble.lane().clock().monotonicMs();
     ConnectedLearnerRegistry registry = leader.learners();
     List<Learner> learners = new ArrayList<>();
-    registry.forEach(
-        (connection, serverId) -> {
-          LearnerConnectionStats stats = peer.learnerStats(connection);
-          if (stats != null) {
-            learners.add(
-                new Learner(serverId, stats.lastZxid(), nowMs - registry.lastHeardMs(connection)));
-          }
-        });
+    registry.forEach((connection, serverId) -> {
+      LearnerConnectionStats stats = peer.learnerStats(connection);
+      if (stats != null) {
+        learners.add(
+            new Learner(serverId, stats.lastZxid(), nowMs - registry.lastHeardMs(connection)));
+      }
+    });
     return Optional.of(
         new ZkLeaderReplicationStatus(leader.epoch(), committed, proposed, learners));
   }

@@ -541,17 +541,14 @@ public final class ZooKeeperServer implements HealthSource, AutoCloseable {
     ZkClientPortListener clientPortListener = boundListener();
     Lane lane = lanes.ensemble();
     Lane adminLane = lanes.admin();
-    lane.execute(
-        () -> {
-          peer.onLocalServerLine(
-              ownServer ->
-                  adminLane.execute(
-                      () -> {
-                        clientPortListener.rebind(ownServer.client());
-                        peer.movePorts(ownServer, adminLane);
-                      }));
-          peer.start();
-        });
+    lane.execute(() -> {
+      peer.onLocalServerLine(ownServer ->
+          adminLane.execute(() -> {
+            clientPortListener.rebind(ownServer.client());
+            peer.movePorts(ownServer, adminLane);
+          }));
+      peer.start();
+    });
   }
 
   /**
@@ -615,15 +612,13 @@ public final class ZooKeeperServer implements HealthSource, AutoCloseable {
         new ConcurrentHashMap<>();
     ensemble
         .lane()
-        .execute(
-            () -> {
-              ensemble.lane().onDrained(requestLimiter::onDrained);
-              ensemble
-                  .lane()
-                  .onDrained(
-                      () ->
-                          watchEventExecutors.values().forEach(EventLoopTaskBurstThrottle::flush));
-            });
+        .execute(() -> {
+          ensemble.lane().onDrained(requestLimiter::onDrained);
+          ensemble
+              .lane()
+              .onDrained(
+                  () -> watchEventExecutors.values().forEach(EventLoopTaskBurstThrottle::flush));
+        });
     commands = new FourLetterCommands(admin, config.fourLetterWords());
     ZkConnectionSharedState serverContext =
         new ZkConnectionSharedState(

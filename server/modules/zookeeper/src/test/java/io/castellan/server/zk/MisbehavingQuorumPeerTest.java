@@ -88,12 +88,11 @@ class MisbehavingQuorumPeerTest {
     ElectionMessage vote =
         new ElectionMessage(
             PeerState.LOOKING, UNKNOWN_SERVER_ID, 0, 1, 0, ElectionMessage.VERSION, config);
-    return bytes(
-        writer -> {
-          int mark = writer.beginLength();
-          vote.write(writer);
-          writer.endLength(mark);
-        });
+    return bytes(writer -> {
+      int mark = writer.beginLength();
+      vote.write(writer);
+      writer.endLength(mark);
+    });
   }
 
   /**
@@ -160,16 +159,15 @@ class MisbehavingQuorumPeerTest {
       follower.send(
           PacketType.REQUEST,
           -1,
-          bytes(
-              writer -> {
-                writer.writeLong(UNKNOWN_SERVER_ID);
-                writer.writeInt(cxid);
-                writer.writeInt(OpCode.MULTI.code());
-                // setACL is not allowed inside a multi, which makes this request malformed.
-                writer.writeInt(OpCode.SET_ACL.code());
-                writer.writeBoolean(false);
-                writer.writeInt(-1);
-              }));
+          bytes(writer -> {
+            writer.writeLong(UNKNOWN_SERVER_ID);
+            writer.writeInt(cxid);
+            writer.writeInt(OpCode.MULTI.code());
+            // setACL is not allowed inside a multi, which makes this request malformed.
+            writer.writeInt(OpCode.SET_ACL.code());
+            writer.writeBoolean(false);
+            writer.writeInt(-1);
+          }));
       byte[] proposal = Objects.requireNonNull(follower.receive(PacketType.PROPOSAL).data());
       LoggedTxn txn = LoggedTxn.read(new JuteReader(Unpooled.wrappedBuffer(proposal)));
       assertEquals(ErrorTxn.of(KeeperError.MARSHALLING_ERROR), txn.txn());
@@ -204,12 +202,11 @@ class MisbehavingQuorumPeerTest {
    * @param data writes the length-prefixed payload, which is followed by a null list of auth ids
    */
   private static byte[] packet(PacketType type, Consumer<JuteWriter> data) {
-    return bytes(
-        writer -> {
-          writer.writeInt(type.code());
-          writer.writeLong(0);
-          data.accept(writer);
-          writer.writeInt(-1);
-        });
+    return bytes(writer -> {
+      writer.writeInt(type.code());
+      writer.writeLong(0);
+      data.accept(writer);
+      writer.writeInt(-1);
+    });
   }
 }

@@ -336,11 +336,10 @@ class MntrMetricsCoverageTest {
       for (int i = 1; i <= count; i++) {
         int xid = i;
         writes.writeBytes(
-            RawZkClient.frameOf(
-                writer -> {
-                  new RequestHeader(xid, OpCode.SET_DATA.code()).write(writer);
-                  new SetData.Request("/", new byte[1], -1).write(writer);
-                }));
+            RawZkClient.frameOf(writer -> {
+              new RequestHeader(xid, OpCode.SET_DATA.code()).write(writer);
+              new SetData.Request("/", new byte[1], -1).write(writer);
+            }));
       }
       client.sendBytes(writes.toByteArray());
       for (int i = 0; readResponses && i < count; i++) {
@@ -544,12 +543,9 @@ class MntrMetricsCoverageTest {
       TestZkServer server, Map<String, Double> before, Workload load, String... names)
       throws Exception {
     load.run();
-    Await.eventually(
-        () ->
-            assertEquals(
-                Set.of(),
-                notIncreased(before, mntr(server), names),
-                "metrics that did not increase"));
+    Await.eventually(() ->
+        assertEquals(
+            Set.of(), notIncreased(before, mntr(server), names), "metrics that did not increase"));
     Map<String, Double> after = mntr(server);
     for (String name : names) {
       System.out.printf(

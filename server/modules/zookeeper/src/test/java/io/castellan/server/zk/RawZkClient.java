@@ -54,11 +54,10 @@ final class RawZkClient implements AutoCloseable {
   }
 
   void send(int xid, OpCode op, Consumer<JuteWriter> body) throws IOException {
-    send(
-        writer -> {
-          new RequestHeader(xid, op.code()).write(writer);
-          body.accept(writer);
-        });
+    send(writer -> {
+      new RequestHeader(xid, op.code()).write(writer);
+      body.accept(writer);
+    });
   }
 
   void send(Consumer<JuteWriter> frame) throws IOException {

@@ -87,13 +87,12 @@ final class ScriptedZabFollower implements AutoCloseable {
     quorumSocket
         .getOutputStream()
         .write(
-            bytes(
-                writer -> {
-                  writer.writeInt(type.code());
-                  writer.writeLong(zxid);
-                  writer.writeBuffer(data);
-                  writer.writeInt(-1);
-                }));
+            bytes(writer -> {
+              writer.writeInt(type.code());
+              writer.writeLong(zxid);
+              writer.writeBuffer(data);
+              writer.writeInt(-1);
+            }));
   }
 
   /** Reads packets until one of the given type arrives, responding to PINGs in the meantime. */

@@ -77,11 +77,10 @@ public final class TestEnsemble implements AutoCloseable {
    * Gives each server its own loopback address, so that all servers can use the same port number.
    */
   TestEnsemble withDistinctAddresses() {
-    zooCfg.replaceAll(
-        (key, value) ->
-            key.startsWith("server.")
-                ? value.replaceFirst("127.0.0.1", "127.0.0." + key.substring("server.".length()))
-                : value);
+    zooCfg.replaceAll((key, value) ->
+        key.startsWith("server.")
+            ? value.replaceFirst("127.0.0.1", "127.0.0." + key.substring("server.".length()))
+            : value);
     return this;
   }
 
@@ -193,19 +192,17 @@ public final class TestEnsemble implements AutoCloseable {
         .filter(other -> other != id)
         .forEach(other -> config.remove("server." + other));
     if (deadAddresses) {
-      config.replaceAll(
-          (key, value) ->
-              key.startsWith("server.") && !key.equals("server." + id)
-                  ? withDeadAddress(value)
-                  : value);
+      config.replaceAll((key, value) ->
+          key.startsWith("server.") && !key.equals("server." + id)
+              ? withDeadAddress(value)
+              : value);
     }
-    proxyPorts.forEach(
-        (server, port) -> {
-          if (server != id) {
-            config.computeIfPresent(
-                "server." + server, (key, line) -> line.replaceFirst(":\\d+", ":" + port));
-          }
-        });
+    proxyPorts.forEach((server, port) -> {
+      if (server != id) {
+        config.computeIfPresent(
+            "server." + server, (key, line) -> line.replaceFirst(":\\d+", ":" + port));
+      }
+    });
     Map<String, String> defaults =
         Map.of(
             "dataDir",

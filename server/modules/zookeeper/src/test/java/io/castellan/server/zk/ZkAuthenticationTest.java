@@ -330,12 +330,11 @@ class ZkAuthenticationTest {
       int xid,
       OpCode op,
       java.util.function.Consumer<io.castellan.zk.protocol.jute.JuteWriter> body) {
-    return RawZkClient.frameOf(
-        writer -> {
-          writer.writeInt(xid);
-          writer.writeInt(op.code());
-          body.accept(writer);
-        });
+    return RawZkClient.frameOf(writer -> {
+      writer.writeInt(xid);
+      writer.writeInt(op.code());
+      body.accept(writer);
+    });
   }
 
   private static byte[] concat(byte[] first, byte[] second) {

@@ -87,14 +87,13 @@ class ZkEnsembleIntegrationTest {
     try (ServerSocket taken =
         new ServerSocket(ensemble.electionPort(1), 1, InetAddress.getLoopbackAddress())) {
       started =
-          CompletableFuture.runAsync(
-              () -> {
-                try {
-                  ensemble.start(1);
-                } catch (IOException e) {
-                  throw new UncheckedIOException(e);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            try {
+              ensemble.start(1);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
       Await.strictly(
           "a response to srvr",
           () -> ensemble.fourLetterWord(1, "srvr").contains("not currently serving requests"));

@@ -162,11 +162,10 @@ class ZkHalfCloseTest {
   }
 
   private static byte[] request(int xid, OpCode op, Consumer<JuteWriter> body) {
-    return RawZkClient.frameOf(
-        writer -> {
-          writer.writeInt(xid);
-          writer.writeInt(op.code());
-          body.accept(writer);
-        });
+    return RawZkClient.frameOf(writer -> {
+      writer.writeInt(xid);
+      writer.writeInt(op.code());
+      body.accept(writer);
+    });
   }
 }

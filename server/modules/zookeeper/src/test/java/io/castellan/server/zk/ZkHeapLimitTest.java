@@ -80,12 +80,11 @@ class ZkHeapLimitTest {
     }
 
     void untilRefused(ZooKeeper client) {
-      assertRefused(
-          () -> {
-            for (int i = 0; i < 200; i++) {
-              add(client, "/n" + i);
-            }
-          });
+      assertRefused(() -> {
+        for (int i = 0; i < 200; i++) {
+          add(client, "/n" + i);
+        }
+      });
     }
   }
 
@@ -151,25 +150,22 @@ class ZkHeapLimitTest {
       assertRefused(() -> create(client, "/new", NONE));
       assertThrows(KeeperException.NodeExistsException.class, () -> create(client, "/n1", NONE));
       // Use up what other clients may still take: growth of small znodes, ephemerals and watches.
-      assertRefused(
-          () -> {
-            for (int i = 0; i < 100; i++) {
-              client.setData("/n" + i, LARGE, -1);
-            }
-            client.setData("/kafka", new byte[4000], -1);
-          });
-      assertRefused(
-          () -> {
-            for (int i = 0; i < 200; i++) {
-              client.create("/e" + i, NONE, OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
-            }
-          });
-      assertRefused(
-          () -> {
-            for (int i = 0; i < 200; i++) {
-              client.exists("/w" + i, true);
-            }
-          });
+      assertRefused(() -> {
+        for (int i = 0; i < 100; i++) {
+          client.setData("/n" + i, LARGE, -1);
+        }
+        client.setData("/kafka", new byte[4000], -1);
+      });
+      assertRefused(() -> {
+        for (int i = 0; i < 200; i++) {
+          client.create("/e" + i, NONE, OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+        }
+      });
+      assertRefused(() -> {
+        for (int i = 0; i < 200; i++) {
+          client.exists("/w" + i, true);
+        }
+      });
 
       for (String path :
           List.of(

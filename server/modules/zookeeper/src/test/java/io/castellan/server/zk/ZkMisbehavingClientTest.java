@@ -108,11 +108,10 @@ class ZkMisbehavingClientTest {
   void unknownOpcodeReturnsUnimplementedAndClosesConnection() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory)) {
       try (RawZkClient client = connect(server)) {
-        client.send(
-            writer -> {
-              writer.writeInt(7);
-              writer.writeInt(4711);
-            });
+        client.send(writer -> {
+          writer.writeInt(7);
+          writer.writeInt(4711);
+        });
         RawZkClient.Frame response = client.receive();
         assertEquals(7, response.header().xid());
         assertEquals(-6, response.header().err());
@@ -383,12 +382,11 @@ class ZkMisbehavingClientTest {
   }
 
   private static byte[] frame(int xid, OpCode op, Consumer<JuteWriter> body) {
-    return RawZkClient.frameOf(
-        writer -> {
-          writer.writeInt(xid);
-          writer.writeInt(op.code());
-          body.accept(writer);
-        });
+    return RawZkClient.frameOf(writer -> {
+      writer.writeInt(xid);
+      writer.writeInt(op.code());
+      body.accept(writer);
+    });
   }
 
   private static void assertStillServing(TestZkServer server) throws Exception {

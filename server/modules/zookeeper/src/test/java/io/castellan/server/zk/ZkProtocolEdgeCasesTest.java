@@ -259,11 +259,10 @@ class ZkProtocolEdgeCasesTest {
   }
 
   private static byte[] getDataFrame(int xid) {
-    return RawZkClient.frameOf(
-        writer -> {
-          new RequestHeader(xid, OpCode.GET_DATA.code()).write(writer);
-          new GetData.Request("/", false).write(writer);
-        });
+    return RawZkClient.frameOf(writer -> {
+      new RequestHeader(xid, OpCode.GET_DATA.code()).write(writer);
+      new GetData.Request("/", false).write(writer);
+    });
   }
 
   private static void send(RawZkClient client, byte[] bytes) {

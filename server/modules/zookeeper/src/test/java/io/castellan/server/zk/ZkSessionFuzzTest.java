@@ -143,11 +143,10 @@ class ZkSessionFuzzTest {
   }
 
   private static byte[] frame(int xid, OpCode op, Consumer<JuteWriter> body) {
-    return RawZkClient.frameOf(
-        writer -> {
-          new RequestHeader(xid, op.code()).write(writer);
-          body.accept(writer);
-        });
+    return RawZkClient.frameOf(writer -> {
+      new RequestHeader(xid, op.code()).write(writer);
+      body.accept(writer);
+    });
   }
 
   /** Applies one to four random mutations to the frames and concatenates them. */

@@ -67,9 +67,8 @@ final class ZkVolumeSite implements AutoCloseable {
     ids = IntStream.rangeClosed(1, servers).boxed().toList();
     ports = ids.stream().map(id -> FreePorts.free()).toList();
     if (servers > 1) {
-      ids.forEach(
-          id ->
-              shared.put("server." + id, "127.0.0.1:" + FreePorts.free() + ":" + FreePorts.free()));
+      ids.forEach(id ->
+          shared.put("server." + id, "127.0.0.1:" + FreePorts.free() + ":" + FreePorts.free()));
     }
   }
 

@@ -176,23 +176,21 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
           sizeLimit.bytes(),
           MessageMemory.optionsFor(config.maxMessageSize()));
     }
-    catalog.listen(
-        (old, now) -> {
-          if (old instanceof Member || now instanceof Member) {
-            sizeLimit = SizeLimit.of(config.maxMessageSize(), definitions().all(Member.class));
-          }
-        });
-    catalog.listen(
-        (old, now) -> {
-          if (old instanceof Vhost || now instanceof Vhost) {
-            traced =
-                definitions()
-                    .all(Vhost.class)
-                    .filter(Vhost::tracing)
-                    .map(Vhost::name)
-                    .collect(Collectors.toSet());
-          }
-        });
+    catalog.listen((old, now) -> {
+      if (old instanceof Member || now instanceof Member) {
+        sizeLimit = SizeLimit.of(config.maxMessageSize(), definitions().all(Member.class));
+      }
+    });
+    catalog.listen((old, now) -> {
+      if (old instanceof Vhost || now instanceof Vhost) {
+        traced =
+            definitions()
+                .all(Vhost.class)
+                .filter(Vhost::tracing)
+                .map(Vhost::name)
+                .collect(Collectors.toSet());
+      }
+    });
     sessions = new Relay.Sessions(peers);
     for (var executor : transport.eventLoops()) {
       EventLoop loop = (EventLoop) executor;
@@ -237,15 +235,14 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
 
   private void onClusterChanged() {
     if (!closed && refreshQueued.compareAndSet(false, true)) {
-      control.execute(
-          () -> {
-            // Cleared first, so that a change during the refresh queues another.
-            refreshQueued.set(false);
-            catalog.refresh();
-            shards.onClusterChanged();
-            checkRelays();
-            onMembersChanged();
-          });
+      control.execute(() -> {
+        // Cleared first, so that a change during the refresh queues another.
+        refreshQueued.set(false);
+        catalog.refresh();
+        shards.onClusterChanged();
+        checkRelays();
+        onMembersChanged();
+      });
     }
   }
 
@@ -329,13 +326,12 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   /** Measures now, and completes once every node knows the result. */
   public CompletableFuture<Void> checkAlarms() {
     return CompletableFuture.supplyAsync(alarms::check, monitor)
-        .thenCompose(
-            changed ->
-                changed
-                    ? completedFuture(0)
-                        .thenComposeAsync(unused -> announce(), control)
-                        .thenRunAsync(this::onMembersChanged, control)
-                    : completedFuture(null));
+        .thenCompose(changed ->
+            changed
+                ? completedFuture(0)
+                    .thenComposeAsync(unused -> announce(), control)
+                    .thenRunAsync(this::onMembersChanged, control)
+                : completedFuture(null));
   }
 
   /** Returns why publishers are blocked, or null. */

@@ -147,21 +147,20 @@ final class DeadLetterRouter {
     sentMs.add(nowMs);
     all.expect();
     Confirm confirm =
-        new Confirm(
-            ok -> {
-              sentMs.remove();
-              if (sentMs.isEmpty()) {
-                unconfirmed.remove(target);
-              }
-              for (Queue queue : queues) {
-                if (ok) {
-                  deadLetter.nextOfferMs().put(queue.id(), Forwarding.STORED_THERE);
-                } else if (isRetried(deadLetter) && forwardsRefused(queue)) {
-                  deadLetter.nextOfferMs().put(queue.id(), nowMs + OVERFLOW_RETRY_MS);
-                }
-              }
-              all.done(ok);
-            });
+        new Confirm(ok -> {
+          sentMs.remove();
+          if (sentMs.isEmpty()) {
+            unconfirmed.remove(target);
+          }
+          for (Queue queue : queues) {
+            if (ok) {
+              deadLetter.nextOfferMs().put(queue.id(), Forwarding.STORED_THERE);
+            } else if (isRetried(deadLetter) && forwardsRefused(queue)) {
+              deadLetter.nextOfferMs().put(queue.id(), nowMs + OVERFLOW_RETRY_MS);
+            }
+          }
+          all.done(ok);
+        });
     worker.enqueue(queues, message, confirm);
     confirm.done(true);
   }

@@ -14,11 +14,10 @@ public record SizeLimit(long bytes, String note) {
     return members
         .filter(member -> member.maxMessageBytes() > 0 && member.maxMessageBytes() < configured)
         .min(Comparator.comparingLong(Member::maxMessageBytes))
-        .map(
-            member ->
-                new SizeLimit(
-                    member.maxMessageBytes(),
-                    ", which is what the memory of node " + member.name() + " can carry"))
+        .map(member ->
+            new SizeLimit(
+                member.maxMessageBytes(),
+                ", which is what the memory of node " + member.name() + " can carry"))
         .orElse(new SizeLimit(configured, ""));
   }
 }

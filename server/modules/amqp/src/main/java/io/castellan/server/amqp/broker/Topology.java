@@ -268,13 +268,12 @@ public final class Topology {
         .link(worker, access, current, offsets)
         .thenCompose(linked -> worker.queues(current).stats(current, true))
         .thenApply(stats -> new Declared(current, stats))
-        .exceptionallyCompose(
-            failure ->
-                // The queue has just expired or lost its last consumer.
-                isNotFound(failure)
-                    ? submit(new Change.DeleteQueue(current.id()))
-                        .thenCompose(deleted -> declareQueue(access, wanted, connection, offsets))
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            // The queue has just expired or lost its last consumer.
+            isNotFound(failure)
+                ? submit(new Change.DeleteQueue(current.id()))
+                    .thenCompose(deleted -> declareQueue(access, wanted, connection, offsets))
+                : failedFuture(failure));
   }
 
   /** Returns the type of a new queue in a vhost, whose definition may not have arrived. */
@@ -318,12 +317,10 @@ public final class Topology {
     return worker
         .queues(queue)
         .delete(queue, ifUnused, ifEmpty)
-        .exceptionallyCompose(
-            failure ->
-                isNotFound(failure) ? completedFuture(QueueStats.EMPTY) : failedFuture(failure))
-        .thenCompose(
-            stats ->
-                submit(new Change.DeleteQueue(queue.id())).thenApply(deleted -> stats.ready()));
+        .exceptionallyCompose(failure ->
+            isNotFound(failure) ? completedFuture(QueueStats.EMPTY) : failedFuture(failure))
+        .thenCompose(stats ->
+            submit(new Change.DeleteQueue(queue.id())).thenApply(deleted -> stats.ready()));
   }
 
   /**
@@ -338,11 +335,10 @@ public final class Topology {
         .queues(queue)
         .stats(queue, false)
         .thenApply(stats -> false)
-        .exceptionallyCompose(
-            failure ->
-                isNotFound(failure)
-                    ? submit(new Change.DeleteQueue(queue.id()))
-                    : failedFuture(failure))
+        .exceptionallyCompose(failure ->
+            isNotFound(failure)
+                ? submit(new Change.DeleteQueue(queue.id()))
+                : failedFuture(failure))
         .handle((deleted, failure) -> null);
   }
 

@@ -243,15 +243,14 @@ public final class Catalog {
     // The caller may complete its own future, on any thread. This one completes on the lane.
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     unfinished++;
-    done.whenComplete(
-        (changed, failure) -> {
-          unfinished--;
-          if (failure == null) {
-            result.complete(changed);
-          } else {
-            result.completeExceptionally(failure);
-          }
-        });
+    done.whenComplete((changed, failure) -> {
+      unfinished--;
+      if (failure == null) {
+        result.complete(changed);
+      } else {
+        result.completeExceptionally(failure);
+      }
+    });
     if (change instanceof Change.Fenced fenced) {
       long bytes = 0;
       for (ClientState state : fenced.stored()) {

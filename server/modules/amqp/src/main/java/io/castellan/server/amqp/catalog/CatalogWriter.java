@@ -133,12 +133,11 @@ final class CatalogWriter {
     this.onReady = onReady;
     peers.serve(FOLLOW, (link, version) -> request(current -> current.follow(link, version)));
     peers.serve(CHANGE, (link, change) -> request(current -> current.change(change)));
-    lane.onDrained(
-        () -> {
-          if (term != null) {
-            term.advance();
-          }
-        });
+    lane.onDrained(() -> {
+      if (term != null) {
+        term.advance();
+      }
+    });
   }
 
   /** Begins or ends a term if the replica's role has changed. */
@@ -206,12 +205,11 @@ final class CatalogWriter {
   }
 
   private void unlessResigned(int began, Runnable task) {
-    lane.execute(
-        () -> {
-          if (began == generation) {
-            task.run();
-          }
-        });
+    lane.execute(() -> {
+      if (began == generation) {
+        task.run();
+      }
+    });
   }
 
   /** Runs a request as a plain task of the lane, so that no future hides a broken invariant. */

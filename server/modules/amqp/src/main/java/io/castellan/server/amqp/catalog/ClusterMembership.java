@@ -68,16 +68,15 @@ public final class ClusterMembership {
     topics = new PlacedTopics(cluster, catalog.definitions());
     placer = new ReplicaPlacer(topics, catalog, members, lane);
     recovery = new LeaderRecovery(topics, peers, lane);
-    catalog.listen(
-        (old, now) -> {
-          if (endsThisRun(old, now)) {
-            log.warn(
-                isForgotten()
-                    ? "This node has been removed from its cluster, and refuses clients. Restart it node={}"
-                    : "The cluster marked this node as down, and deleted its transient queues. Closing all connections, so that the clients declare them again node={}",
-                self.name());
-          }
-        });
+    catalog.listen((old, now) -> {
+      if (endsThisRun(old, now)) {
+        log.warn(
+            isForgotten()
+                ? "This node has been removed from its cluster, and refuses clients. Restart it node={}"
+                : "The cluster marked this node as down, and deleted its transient queues. Closing all connections, so that the clients declare them again node={}",
+            self.name());
+      }
+    });
   }
 
   /** Records that this node has joined. */
@@ -164,12 +163,9 @@ public final class ClusterMembership {
       return refuse("node " + nodeName + " is running");
     } else if (!lost
         && partitions()
-            .anyMatch(
-                now ->
-                    now.leader() < 0
-                        && stopped.stream()
-                            .map(Member::brokerId)
-                            .anyMatch(now.replicas()::contains))) {
+            .anyMatch(now ->
+                now.leader() < 0
+                    && stopped.stream().map(Member::brokerId).anyMatch(now.replicas()::contains))) {
       return refuse(
           "node "
               + nodeName
@@ -180,12 +176,11 @@ public final class ClusterMembership {
             stopped.stream()
                 .map(member -> catalog.submit(new Change.Delete(member.key())))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenCompose(
-            deleted ->
-                until(
-                    () -> (lost && !canCopy()) || topics.select(this::isLeaving).isEmpty(),
-                    POLL_MS,
-                    FORGET_MS));
+        .thenCompose(deleted ->
+            until(
+                () -> (lost && !canCopy()) || topics.select(this::isLeaving).isEmpty(),
+                POLL_MS,
+                FORGET_MS));
   }
 
   /** Replicas move only once a majority runs, which may take forgetting further nodes. */
@@ -197,11 +192,10 @@ public final class ClusterMembership {
     Placement now = topic.partitions().get(partition);
     return now.leader() >= 0
         && now.replicas().stream()
-            .anyMatch(
-                id ->
-                    catalog.definitions().member(id) == null
-                        && (topic.kind() != Kind.STREAM
-                            || !topics.cluster().liveBrokers().contains(id)));
+            .anyMatch(id ->
+                catalog.definitions().member(id) == null
+                    && (topic.kind() != Kind.STREAM
+                        || !topics.cluster().liveBrokers().contains(id)));
   }
 
   /** Completes once this node, which is in maintenance, leads only what no other node can. */

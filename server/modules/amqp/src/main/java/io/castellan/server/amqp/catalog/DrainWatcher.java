@@ -70,15 +70,14 @@ final class DrainWatcher {
       write =
           cluster
               .setEmptied(drained)
-              .whenComplete(
-                  (done, failure) -> {
-                    if (failure != null) {
-                      log.warn(
-                          "Cannot update {} in this broker's config, and will try again reason={}",
-                          BalanceKeys.EMPTIED,
-                          failure.getMessage());
-                    }
-                  });
+              .whenComplete((done, failure) -> {
+                if (failure != null) {
+                  log.warn(
+                      "Cannot update {} in this broker's config, and will try again reason={}",
+                      BalanceKeys.EMPTIED,
+                      failure.getMessage());
+                }
+              });
     }
   }
 

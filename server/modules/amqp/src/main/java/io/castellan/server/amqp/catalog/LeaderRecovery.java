@@ -89,15 +89,13 @@ public final class LeaderRecovery {
     long nowMs = lane.clock().monotonicMs();
     Map<Vacancy, Long> vacant = new HashMap<>();
     vacancies()
-        .forEach(
-            (vacancy, replicas) -> {
-              long sinceMs = vacantSinceMs.getOrDefault(vacancy, nowMs);
-              vacant.put(vacancy, sinceMs);
-              if (nowMs - sinceMs >= GRACE_MS && replicas.contains(cluster.brokerId())) {
-                poll(vacancy, replicas)
-                    .thenAccept(tails -> standForElection(vacancy, replicas, tails));
-              }
-            });
+        .forEach((vacancy, replicas) -> {
+          long sinceMs = vacantSinceMs.getOrDefault(vacancy, nowMs);
+          vacant.put(vacancy, sinceMs);
+          if (nowMs - sinceMs >= GRACE_MS && replicas.contains(cluster.brokerId())) {
+            poll(vacancy, replicas).thenAccept(tails -> standForElection(vacancy, replicas, tails));
+          }
+        });
     vacantSinceMs = vacant;
     if (nowMs >= nextWarningMs
         && vacant.values().stream().anyMatch(sinceMs -> nowMs - sinceMs >= WARN_MS)) {
@@ -143,19 +141,17 @@ public final class LeaderRecovery {
    */
   public boolean force(boolean patient) {
     Map<Vacancy, List<Integer>> vacancies = vacancies();
-    vacancies.forEach(
-        (vacancy, replicas) ->
-            poll(vacancy, replicas)
-                .thenAccept(
-                    tails -> {
-                      if (!patient
-                          || replicas.size() == 1
-                          || replicas.stream()
-                              .filter(cluster.liveBrokers()::contains)
-                              .allMatch(tails::containsKey)) {
-                        force(vacancy, replicas, tails);
-                      }
-                    }));
+    vacancies.forEach((vacancy, replicas) ->
+        poll(vacancy, replicas)
+            .thenAccept(tails -> {
+              if (!patient
+                  || replicas.size() == 1
+                  || replicas.stream()
+                      .filter(cluster.liveBrokers()::contains)
+                      .allMatch(tails::containsKey)) {
+                force(vacancy, replicas, tails);
+              }
+            }));
     TopicView definitions = InternalTopic.DEFINITIONS.view(cluster);
     if (!definitions.partitions().isEmpty() && !definitions.isWritable(0, id -> true)) {
       // Lost nodes can be forgotten only by a write. The planner raises the minimum again.
@@ -192,11 +188,10 @@ public final class LeaderRecovery {
   /** Names what has no leader, for the operator. Thread-safe. */
   public List<String> unavailable() {
     Map<String, List<Integer>> partitions =
-        topics.select(
-            (topic, partition) ->
-                topic.kind() == Kind.DEFINITIONS
-                    ? !topic.isWritable(partition, id -> true)
-                    : topic.partitions().get(partition).leader() < 0);
+        topics.select((topic, partition) ->
+            topic.kind() == Kind.DEFINITIONS
+                ? !topic.isWritable(partition, id -> true)
+                : topic.partitions().get(partition).leader() < 0);
     Stream<String> definitions =
         partitions.containsKey(InternalTopic.DEFINITIONS.topic())
             ? Stream.of("the definitions, and so any queue")
@@ -228,18 +223,16 @@ public final class LeaderRecovery {
     CompletableFuture<?>[] calls =
         replicas.stream()
             .filter(cluster.liveBrokers()::contains)
-            .map(
-                id ->
-                    peers
-                        .link(id)
-                        .call(TAIL, vacancy)
-                        .orTimeout(CALL_MS, TimeUnit.MILLISECONDS)
-                        .thenAccept(
-                            tail -> {
-                              if (tail.leaderEpoch() == vacancy.leaderEpoch) {
-                                tails.put(id, tail);
-                              }
-                            }))
+            .map(id ->
+                peers
+                    .link(id)
+                    .call(TAIL, vacancy)
+                    .orTimeout(CALL_MS, TimeUnit.MILLISECONDS)
+                    .thenAccept(tail -> {
+                      if (tail.leaderEpoch() == vacancy.leaderEpoch) {
+                        tails.put(id, tail);
+                      }
+                    }))
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(calls).handle((unused, failure) -> tails);
   }

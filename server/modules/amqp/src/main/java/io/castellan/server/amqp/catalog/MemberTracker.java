@@ -119,13 +119,11 @@ public final class MemberTracker {
             onChange.run();
           }
         });
-    peers.onClose(
-        link ->
-            heard.replaceAll(
-                (id, last) ->
-                    link.equals(last.link) && clock.monotonicMs() - last.atMs < OVERDUE_MS
-                        ? new Heard(last.beat, link, last.atMs, last.failures, true)
-                        : last));
+    peers.onClose(link ->
+        heard.replaceAll((id, last) ->
+            link.equals(last.link) && clock.monotonicMs() - last.atMs < OVERDUE_MS
+                ? new Heard(last.beat, link, last.atMs, last.failures, true)
+                : last));
   }
 
   /** Tells every member, and this node itself. Completes when all have it or cannot be reached. */
@@ -341,11 +339,10 @@ public final class MemberTracker {
     List<Integer> replicas = definitionsReplicas();
     return all().stream()
         .map(Member::brokerId)
-        .filter(
-            id ->
-                replicas.contains(id)
-                    || isRunning(id)
-                    || (use(id) == KafkaUse.USED && !cluster.registration(id).cordoned()))
+        .filter(id ->
+            replicas.contains(id)
+                || isRunning(id)
+                || (use(id) == KafkaUse.USED && !cluster.registration(id).cordoned()))
         .toList();
   }
 

@@ -57,12 +57,11 @@ public final class NodeLease {
     this.members = members;
     this.clock = clock;
     peers.serve(REVISION, (link, unused) -> completedFuture(catalog.definitions().revision()));
-    catalog.listen(
-        (old, now) -> {
-          if (now instanceof Member) {
-            onMemberChanged();
-          }
-        });
+    catalog.listen((old, now) -> {
+      if (now instanceof Member) {
+        onMemberChanged();
+      }
+    });
   }
 
   /** A node that is no longer alone can be replaced at once, so this cannot wait for a tick. */
@@ -151,10 +150,9 @@ public final class NodeLease {
   private CompletableFuture<Long> ask(Link link) {
     // Release 0.5 fails the call, and leaves the link open. The writer then answers in its place.
     return link.call(REVISION, true)
-        .exceptionallyCompose(
-            failure ->
-                link.isOpen()
-                    ? catalog.sync().thenApply(unused -> catalog.definitions().revision())
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            link.isOpen()
+                ? catalog.sync().thenApply(unused -> catalog.definitions().revision())
+                : failedFuture(failure));
   }
 }

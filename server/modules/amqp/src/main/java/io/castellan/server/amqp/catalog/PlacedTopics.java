@@ -78,14 +78,13 @@ public record PlacedTopics(LogCluster cluster, Definitions definitions) {
   public Stream<Queue> queuesIn(Map<String, List<Integer>> partitions) {
     return definitions
         .all(Queue.class)
-        .filter(
-            queue -> {
-              TopicLink link = definitions.topicLink(queue.id());
-              return link != null
-                  ? partitions.containsKey(link.topic())
-                  : partitions
-                      .getOrDefault(queue.shard().topic(), List.of())
-                      .contains(queue.shard().partition());
-            });
+        .filter(queue -> {
+          TopicLink link = definitions.topicLink(queue.id());
+          return link != null
+              ? partitions.containsKey(link.topic())
+              : partitions
+                  .getOrDefault(queue.shard().topic(), List.of())
+                  .contains(queue.shard().partition());
+        });
   }
 }

@@ -118,12 +118,11 @@ public final class ReplicaPlacer {
         () ->
             catalog
                 .submit(change)
-                .thenAccept(
-                    changed -> {
-                      if (changed) {
-                        log.info("Node {} {}", member.name(), what);
-                      }
-                    }));
+                .thenAccept(changed -> {
+                  if (changed) {
+                    log.info("Node {} {}", member.name(), what);
+                  }
+                }));
   }
 
   private void request(String what, Supplier<CompletableFuture<?>> send) {

@@ -263,14 +263,13 @@ public final class AmqpConfig {
     variables.put("RABBITMQ_MNESIA_DIR", dataDir.toString());
     variables.put("RABBITMQ_ENABLED_PLUGINS_FILE", dataDir.resolve("enabled_plugins").toString());
     AmqpSettings settings = new AmqpSettings();
-    keys.forEach(
-        (key, value) -> {
-          if (key.startsWith("RABBITMQ_")) {
-            variables.put(key, value);
-          } else {
-            settings.put(new Setting(key, value, ""));
-          }
-        });
+    keys.forEach((key, value) -> {
+      if (key.startsWith("RABBITMQ_")) {
+        variables.put(key, value);
+      } else {
+        settings.put(new Setting(key, value, ""));
+      }
+    });
     NodeEnvironment environment = NodeEnvironment.of(variables);
     ConfigSources.addVariables(environment, settings);
     return new AmqpConfig(settings, environment, () -> of(keys, dataDir));
@@ -653,9 +652,8 @@ public final class AmqpConfig {
   static long limit(AmqpSettings settings, String key, long fallback, long min, long none) {
     return settings
         .get(key)
-        .map(
-            s ->
-                s.is("infinity") || s.is("undefined") || s.is("false") ? none : s.number(min, none))
+        .map(s ->
+            s.is("infinity") || s.is("undefined") || s.is("false") ? none : s.number(min, none))
         .orElse(fallback);
   }
 

@@ -88,10 +88,9 @@ final class ConfigSources {
         .map(Path::toAbsolutePath)
         .distinct()
         .filter(other -> Files.exists(other) && !settings.files().contains(other))
-        .forEach(
-            other ->
-                settings.warn(
-                    other + " is ignored, as it is by RabbitMQ. Move its settings to " + file));
+        .forEach(other ->
+            settings.warn(
+                other + " is ignored, as it is by RabbitMQ. Move its settings to " + file));
     addVariables(environment, settings);
     return settings;
   }
@@ -99,27 +98,23 @@ final class ConfigSources {
   static void addVariables(NodeEnvironment environment, AmqpSettings settings) {
     environment
         .variables()
-        .forEach(
-            (name, value) ->
-                REMOVED_VARIABLES.forEach(
-                    (prefix, key) -> {
-                      if (name.startsWith(prefix) && !value.isEmpty()) {
-                        throw new ConfigException(
-                            name
-                                + " is not supported, as in RabbitMQ's image since 3.9. Set "
-                                + key
-                                + " in rabbitmq.conf");
-                      }
-                    }));
+        .forEach((name, value) ->
+            REMOVED_VARIABLES.forEach((prefix, key) -> {
+              if (name.startsWith(prefix) && !value.isEmpty()) {
+                throw new ConfigException(
+                    name
+                        + " is not supported, as in RabbitMQ's image since 3.9. Set "
+                        + key
+                        + " in rabbitmq.conf");
+              }
+            }));
     ErlangArguments.translate(environment, settings);
     for (String name : List.of("DEFAULT_USER", "DEFAULT_PASS", "DEFAULT_VHOST")) {
       environment
           .get(name)
-          .ifPresent(
-              variable ->
-                  settings.put(
-                      new Setting(
-                          name.toLowerCase(Locale.ROOT), variable.value(), variable.key())));
+          .ifPresent(variable ->
+              settings.put(
+                  new Setting(name.toLowerCase(Locale.ROOT), variable.value(), variable.key())));
     }
   }
 }

@@ -58,9 +58,8 @@ public record DistributionTls(
     options.warnings().forEach(settings::warn);
     List<Setting> ignored =
         options.unread().stream()
-            .filter(
-                option ->
-                    !option.key().matches(".*\\.(secure_renegotiate|customize_hostname_check)"))
+            .filter(option ->
+                !option.key().matches(".*\\.(secure_renegotiate|customize_hostname_check)"))
             .toList();
     if (!ignored.isEmpty()) {
       settings.warn(flag.describe("ignores the options " + ignored));

@@ -95,11 +95,10 @@ final class ErlangConfig {
                 + " has a later one. Merge them");
       }
     }
-    applications.forEach(
-        (name, parameters) ->
-            parameters
-                .pairs(name)
-                .forEach(pair -> set(name, pair.getKey(), pair.getValue(), settings)));
+    applications.forEach((name, parameters) ->
+        parameters
+            .pairs(name)
+            .forEach(pair -> set(name, pair.getKey(), pair.getValue(), settings)));
   }
 
   static void set(String application, String name, ErlangTerm value, AmqpSettings settings) {

@@ -129,11 +129,10 @@ final class ListenerKeys {
     Optional<Setting> securePort = settings.get(prefix + ".ssl.port");
     securePort
         .or(() -> settings.get(prefix + ".ssl.certfile"))
-        .ifPresent(
-            setting -> {
-              int port = securePort.map(Setting::port).orElse(defaultSecurePort);
-              listeners.add(new Listener(address(secureHost, port), tls.forListener(setting)));
-            });
+        .ifPresent(setting -> {
+          int port = securePort.map(Setting::port).orElse(defaultSecurePort);
+          listeners.add(new Listener(address(secureHost, port), tls.forListener(setting)));
+        });
     return listeners;
   }
 

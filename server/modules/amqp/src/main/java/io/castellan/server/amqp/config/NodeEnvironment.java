@@ -198,15 +198,14 @@ public final class NodeEnvironment {
     variables.put("SHORT_HOSTNAME", shortHostName());
     return REFERENCE
         .matcher(value)
-        .replaceAll(
-            reference -> {
-              String name = reference.group(reference.group(1) != null ? 1 : 2);
-              if (name == null && !reference.group().contains("hostname")) {
-                throw notAssignment(origin);
-              }
-              return Matcher.quoteReplacement(
-                  name == null ? hostName() : variables.getOrDefault(name, ""));
-            });
+        .replaceAll(reference -> {
+          String name = reference.group(reference.group(1) != null ? 1 : 2);
+          if (name == null && !reference.group().contains("hostname")) {
+            throw notAssignment(origin);
+          }
+          return Matcher.quoteReplacement(
+              name == null ? hostName() : variables.getOrDefault(name, ""));
+        });
   }
 
   private static ConfigException notAssignment(String origin) {

@@ -91,14 +91,13 @@ public final class PluginKeys {
   private void claimPorts(String plugin, Map<String, List<Listener>> taken) {
     List<Listener> listeners = port(plugin).listeners();
     for (Listener listener : listeners) {
-      taken.forEach(
-          (name, others) -> {
-            if (others.stream().anyMatch(other -> clash(listener.address(), other.address()))) {
-              throw new ConfigException(
-                  "%s and %s both have the port %d. Change one of them"
-                      .formatted(plugin, name, listener.address().getPort()));
-            }
-          });
+      taken.forEach((name, others) -> {
+        if (others.stream().anyMatch(other -> clash(listener.address(), other.address()))) {
+          throw new ConfigException(
+              "%s and %s both have the port %d. Change one of them"
+                  .formatted(plugin, name, listener.address().getPort()));
+        }
+      });
     }
     taken.put(plugin, listeners);
   }

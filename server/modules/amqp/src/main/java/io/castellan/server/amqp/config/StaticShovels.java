@@ -100,23 +100,22 @@ final class StaticShovels {
 
   private static FieldTable properties(Fields given) {
     Map<String, FieldValue> properties = new LinkedHashMap<>();
-    given.values.forEach(
-        (name, value) -> {
-          boolean number = ShovelConfig.NUMBER_PROPERTIES.contains(name);
-          if (!number && !ShovelConfig.TEXT_PROPERTIES.contains(name) && !name.equals("headers")) {
-            throw value.error(name + " is not a message property");
-          } else if (value.kind() == Kind.ATOM && value.text().equals("undefined")) {
-            properties.put(name, FieldValue.VOID);
-          } else if (name.equals("headers")) {
-            properties.put(name, FieldValue.of(given.table(name)));
-          } else if (!number) {
-            properties.put(name, FieldValue.of(given.text(name)));
-          } else if (given.count(name, 0) > ShovelConfig.maxValue(name)) {
-            throw value.error(name + " must be at most " + ShovelConfig.maxValue(name));
-          } else {
-            properties.put(name, FieldValue.of(given.count(name, 0)));
-          }
-        });
+    given.values.forEach((name, value) -> {
+      boolean number = ShovelConfig.NUMBER_PROPERTIES.contains(name);
+      if (!number && !ShovelConfig.TEXT_PROPERTIES.contains(name) && !name.equals("headers")) {
+        throw value.error(name + " is not a message property");
+      } else if (value.kind() == Kind.ATOM && value.text().equals("undefined")) {
+        properties.put(name, FieldValue.VOID);
+      } else if (name.equals("headers")) {
+        properties.put(name, FieldValue.of(given.table(name)));
+      } else if (!number) {
+        properties.put(name, FieldValue.of(given.text(name)));
+      } else if (given.count(name, 0) > ShovelConfig.maxValue(name)) {
+        throw value.error(name + " must be at most " + ShovelConfig.maxValue(name));
+      } else {
+        properties.put(name, FieldValue.of(given.count(name, 0)));
+      }
+    });
     return FieldTable.of(properties);
   }
 
@@ -337,10 +336,9 @@ final class StaticShovels {
 
     void refuseOthers(String... ignored) {
       unread.keySet().removeAll(List.of(ignored));
-      unread.forEach(
-          (key, value) -> {
-            throw value.error(name + " has no field " + key);
-          });
+      unread.forEach((key, value) -> {
+        throw value.error(name + " has no field " + key);
+      });
     }
   }
 }

@@ -111,13 +111,12 @@ final class UnsupportedKeys {
       }
       ignored.computeIfAbsent(reason, r -> new ArrayList<>()).add(setting.key());
     }
-    ignored.forEach(
-        (reason, keys) ->
-            settings.warn(
-                "These keys are not supported and are ignored, because "
-                    + reason
-                    + ": "
-                    + String.join(", ", keys)));
+    ignored.forEach((reason, keys) ->
+        settings.warn(
+            "These keys are not supported and are ignored, because "
+                + reason
+                + ": "
+                + String.join(", ", keys)));
   }
 
   /**

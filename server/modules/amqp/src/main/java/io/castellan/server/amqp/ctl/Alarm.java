@@ -33,11 +33,8 @@ record Alarm(String node, String resource) {
 
   static List<String> lines(List<Alarm> alarms) {
     return alarms.stream()
-        .map(
-            a ->
-                (a.resource.equals("disk") ? "Free disk space" : "Memory")
-                    + " alarm on node "
-                    + a.node)
+        .map(a ->
+            (a.resource.equals("disk") ? "Free disk space" : "Memory") + " alarm on node " + a.node)
         .toList();
   }
 

@@ -168,7 +168,8 @@ final class NodeClient {
         """
         Error: unable to perform an operation on node '%s': %s
 
-        Check that the node is running, that -n or RABBITMQ_NODENAME gives its name, and that this user has its cookie."""
+        Check that the node is running, that -n or RABBITMQ_NODENAME gives its name, and that this user has its cookie.\
+        """
             .formatted(node, cause.getMessage()));
   }
 }

@@ -204,9 +204,8 @@ final class PluginCommands {
     }
     names.stream()
         .filter(name -> !Plugins.isSupported(name))
-        .forEach(
-            name ->
-                s.err().println("Warning: " + Plugins.whyUnsupported(name) + " and is ignored"));
+        .forEach(name ->
+            s.err().println("Warning: " + Plugins.whyUnsupported(name) + " and is ignored"));
   }
 
   private static void requireKnown(Collection<String> names) {

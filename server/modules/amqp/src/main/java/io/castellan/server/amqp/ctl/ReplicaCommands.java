@@ -98,11 +98,9 @@ final class ReplicaCommands {
     columns.put("", "Node name");
     TYPES.stream()
         .filter(known -> type.equals("all") || type.equals(known))
-        .forEach(
-            known ->
-                columns.put(
-                    known,
-                    "Number of " + (known.equals("stream") ? "streams" : known + " queues")));
+        .forEach(known ->
+            columns.put(
+                known, "Number of " + (known.equals("stream") ? "streams" : known + " queues")));
     ArrayNode rows = CliJson.array();
     for (var node : settle(s, type).properties()) {
       ObjectNode row = rows.addObject();

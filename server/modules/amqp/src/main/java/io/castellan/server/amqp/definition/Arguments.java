@@ -342,12 +342,11 @@ public final class Arguments {
   }
 
   private static Check range(long min, long max) {
-    return integer(
-        number -> {
-          String problem =
-              number < 0 ? "value_negative" : number == 0 ? "value_zero" : "value_too_large";
-          return number >= min && number <= max ? null : "{" + problem + "," + number + "}";
-        });
+    return integer(number -> {
+      String problem =
+          number < 0 ? "value_negative" : number == 0 ? "value_zero" : "value_too_large";
+      return number >= min && number <= max ? null : "{" + problem + "," + number + "}";
+    });
   }
 
   private static Check string(Function<String, @Nullable String> check) {

@@ -151,9 +151,8 @@ public final class ChangeRules {
     edits.add(new Added(added));
     if (old == null && definition instanceof Vhost vhost) {
       String name = vhost.name();
-      BUILT_IN_EXCHANGES.forEach(
-          (exchange, type) ->
-              add(new Exchange(name, exchange, type, true, false, false, FieldTable.EMPTY), false));
+      BUILT_IN_EXCHANGES.forEach((exchange, type) ->
+          add(new Exchange(name, exchange, type, true, false, false, FieldTable.EMPTY), false));
       add(new Exchange(name, Exchange.TRACE, "topic", true, false, true, FieldTable.EMPTY), false);
     }
   }

@@ -39,12 +39,11 @@ final class PcreDialect {
     this.regex =
         ESCAPE
             .matcher(regex)
-            .replaceAll(
-                escape ->
-                    escape.group(1) == null
-                        ? "$0"
-                        : Matcher.quoteReplacement(
-                            escape.group(1).replaceAll("[\\p{Punct}\\s]", "\\\\$0")));
+            .replaceAll(escape ->
+                escape.group(1) == null
+                    ? "$0"
+                    : Matcher.quoteReplacement(
+                        escape.group(1).replaceAll("[\\p{Punct}\\s]", "\\\\$0")));
   }
 
   /** Throws {@link IllegalArgumentException} if the expression is invalid. */

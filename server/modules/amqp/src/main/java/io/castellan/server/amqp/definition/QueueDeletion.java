@@ -24,12 +24,9 @@ public record QueueDeletion(String shard, long queue, int nameHash) {
   /** Returns the records for a shard. */
   public static List<QueueDeletion> all(Definitions definitions, ShardId shard) {
     return definitions.notes(COMPONENT + ":" + shard).stream()
-        .map(
-            stored ->
-                new QueueDeletion(
-                    shard.toString(),
-                    Long.parseLong(stored.name()),
-                    Integer.parseInt(stored.json())))
+        .map(stored ->
+            new QueueDeletion(
+                shard.toString(), Long.parseLong(stored.name()), Integer.parseInt(stored.json())))
         .toList();
   }
 

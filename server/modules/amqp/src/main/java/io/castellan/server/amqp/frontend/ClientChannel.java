@@ -190,11 +190,10 @@ public final class ClientChannel {
       client
           .output
           .drained()
-          .thenRun(
-              () -> {
-                paused.remove(subscription);
-                subscription.resume();
-              });
+          .thenRun(() -> {
+            paused.remove(subscription);
+            subscription.resume();
+          });
     }
   }
 }

@@ -49,17 +49,16 @@ public final class CommandBacklog {
   public <T> void await(CompletableFuture<T> future, Consumer<T> action) {
     waiting = true;
     waitingSinceMs = client.nowMs();
-    future.whenComplete(
-        (result, failure) -> {
-          EventLoop loop = client.worker.loop();
-          // On the loop the action runs at once: consume-ok must precede the deliveries that follow
-          // the subscription in the same task.
-          if (loop.inEventLoop()) {
-            resume(result, failure, action);
-          } else {
-            loop.execute(() -> resume(result, failure, action));
-          }
-        });
+    future.whenComplete((result, failure) -> {
+      EventLoop loop = client.worker.loop();
+      // On the loop the action runs at once: consume-ok must precede the deliveries that follow
+      // the subscription in the same task.
+      if (loop.inEventLoop()) {
+        resume(result, failure, action);
+      } else {
+        loop.execute(() -> resume(result, failure, action));
+      }
+    });
   }
 
   private <T> void resume(T result, @Nullable Throwable failure, Consumer<T> action) {

@@ -80,23 +80,20 @@ public final class Connections {
             owners -> close(info -> owners.contains(info.id()), "exclusive queues were lost"));
     broker
         .catalog()
-        .listen(
-            (old, now) -> {
-              if (now == null && old instanceof Vhost vhost) {
-                retireTraffic(vhost.name());
-                close(
-                    info -> info.vhost().equals(vhost.name()),
-                    "vhost '" + vhost.name() + "' is deleted");
-              } else if (LostRecords.LOCK.equals(now) && broker.definitions().areLoginsLocked()) {
-                close(info -> true, "definitions were lost");
-              } else if (now == null && old instanceof User user) {
-                close(
-                    info -> info.user().equals(user.name()),
-                    "user '" + user.name() + "' is deleted");
-              } else if (broker.membership().endsThisRun(old, now)) {
-                cutOff(EXPELLED);
-              }
-            });
+        .listen((old, now) -> {
+          if (now == null && old instanceof Vhost vhost) {
+            retireTraffic(vhost.name());
+            close(
+                info -> info.vhost().equals(vhost.name()),
+                "vhost '" + vhost.name() + "' is deleted");
+          } else if (LostRecords.LOCK.equals(now) && broker.definitions().areLoginsLocked()) {
+            close(info -> true, "definitions were lost");
+          } else if (now == null && old instanceof User user) {
+            close(info -> info.user().equals(user.name()), "user '" + user.name() + "' is deleted");
+          } else if (broker.membership().endsThisRun(old, now)) {
+            cutOff(EXPELLED);
+          }
+        });
   }
 
   /**
@@ -244,11 +241,8 @@ public final class Connections {
   /** Returns the traffic since the node started, by vhost. Deleted vhosts share the empty name. */
   public synchronized Map<String, Traffic> traffic() {
     Map<String, Traffic> sums = new HashMap<>(otherTraffic);
-    totals.forEach(
-        (vhost, loops) ->
-            loops
-                .values()
-                .forEach(counters -> sums.merge(vhost, counters.snapshot(), Traffic::plus)));
+    totals.forEach((vhost, loops) ->
+        loops.values().forEach(counters -> sums.merge(vhost, counters.snapshot(), Traffic::plus)));
     return sums;
   }
 
@@ -378,10 +372,8 @@ public final class Connections {
             .collect(Collectors.groupingBy(connection -> connection.worker.loop()))
             .entrySet()
             .stream()
-            .map(
-                loop ->
-                    CompletableFuture.runAsync(
-                        () -> loop.getValue().forEach(action), loop.getKey()))
+            .map(loop ->
+                CompletableFuture.runAsync(() -> loop.getValue().forEach(action), loop.getKey()))
             .toArray(CompletableFuture<?>[]::new));
   }
 }

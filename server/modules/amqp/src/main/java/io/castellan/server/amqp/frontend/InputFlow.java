@@ -96,11 +96,10 @@ public final class InputFlow {
       client
           .worker
           .loop()
-          .execute(
-              () -> {
-                waking = false;
-                release();
-              });
+          .execute(() -> {
+            waking = false;
+            release();
+          });
     } else if (client.socket.isOpen()) {
       client.worker.loop().schedule(this::awaitWaking, WAKE_POLL_MS, TimeUnit.MILLISECONDS);
     }

@@ -49,48 +49,45 @@ final class OutputSpool implements AutoCloseable {
 
   /** Appends all of the buffers or none, and leaves them unchanged. */
   CompletableFuture<?> append(List<ByteBuf> buffers) {
-    return submit(
-        () -> {
-          if (file == null) {
-            file =
-                FileChannel.open(
-                    Files.createTempFile(directory, "castellan-amqp-", ".spool"),
-                    StandardOpenOption.READ,
-                    StandardOpenOption.WRITE,
-                    StandardOpenOption.DELETE_ON_CLOSE);
-          }
-          long end = size;
-          for (ByteBuf buffer : buffers) {
-            // In chunks, because the JDK keeps a direct buffer as large as a thread's largest
-            // write.
-            for (int from = buffer.readerIndex(); from < buffer.writerIndex(); ) {
-              int written =
-                  file.write(
-                      buffer.nioBuffer(
-                          from, Math.min(SocketOutput.CHUNK_BYTES, buffer.writerIndex() - from)),
-                      end);
-              from += written;
-              end += written;
-            }
-          }
-          // Only now, so that the bytes of a failed append are never read, and are overwritten.
-          size = end;
-          return end;
-        });
+    return submit(() -> {
+      if (file == null) {
+        file =
+            FileChannel.open(
+                Files.createTempFile(directory, "castellan-amqp-", ".spool"),
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE);
+      }
+      long end = size;
+      for (ByteBuf buffer : buffers) {
+        // In chunks, because the JDK keeps a direct buffer as large as a thread's largest
+        // write.
+        for (int from = buffer.readerIndex(); from < buffer.writerIndex(); ) {
+          int written =
+              file.write(
+                  buffer.nioBuffer(
+                      from, Math.min(SocketOutput.CHUNK_BYTES, buffer.writerIndex() - from)),
+                  end);
+          from += written;
+          end += written;
+        }
+      }
+      // Only now, so that the bytes of a failed append are never read, and are overwritten.
+      size = end;
+      return end;
+    });
   }
 
   CompletableFuture<ByteBuf> readChunk() {
-    return submit(
-        () -> {
-          long from = readPosition;
-          ByteBuffer chunk =
-              ByteBuffer.allocate((int) Math.min(SocketOutput.CHUNK_BYTES, size - from));
-          if (requireNonNull(file).read(chunk, from) < 0) {
-            throw new IOException("a spool file is too short");
-          }
-          readPosition = from + chunk.position();
-          return Unpooled.wrappedBuffer(chunk.flip());
-        });
+    return submit(() -> {
+      long from = readPosition;
+      ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(SocketOutput.CHUNK_BYTES, size - from));
+      if (requireNonNull(file).read(chunk, from) < 0) {
+        throw new IOException("a spool file is too short");
+      }
+      readPosition = from + chunk.position();
+      return Unpooled.wrappedBuffer(chunk.flip());
+    });
   }
 
   private <T> CompletableFuture<T> submit(Operation<T> operation) {
@@ -110,12 +107,11 @@ final class OutputSpool implements AutoCloseable {
 
   @Override
   public void close() {
-    submit(
-        () -> {
-          if (file != null) {
-            file.close();
-          }
-          return true;
-        });
+    submit(() -> {
+      if (file != null) {
+        file.close();
+      }
+      return true;
+    });
   }
 }

@@ -195,17 +195,16 @@ public final class SocketOutput {
     socketBytes += capacity;
     memory.sockets.add(capacity);
     wire.write(chunk)
-        .addListener(
-            written -> {
-              socketBytes -= capacity;
-              sentBytes += bytes;
-              memory.sockets.add(-capacity);
-              if (written.isSuccess()) {
-                onSent();
-              } else {
-                socket.close(); // What follows would be taken for the missing bytes.
-              }
-            });
+        .addListener(written -> {
+          socketBytes -= capacity;
+          sentBytes += bytes;
+          memory.sockets.add(-capacity);
+          if (written.isSuccess()) {
+            onSent();
+          } else {
+            socket.close(); // What follows would be taken for the missing bytes.
+          }
+        });
   }
 
   private void onSent() {

@@ -106,18 +106,17 @@ final class Tracer {
     all.put("user_id", properties.userId());
     all.put("app_id", properties.appId());
     Map<String, FieldValue> fields = new LinkedHashMap<>();
-    all.forEach(
-        (name, value) -> {
-          if (value != null) {
-            fields.put(
-                name,
-                value instanceof FieldTable table
-                    ? FieldValue.of(table)
-                    : value instanceof Number number
-                        ? FieldValue.of(number.longValue())
-                        : FieldValue.of(value.toString()));
-          }
-        });
+    all.forEach((name, value) -> {
+      if (value != null) {
+        fields.put(
+            name,
+            value instanceof FieldTable table
+                ? FieldValue.of(table)
+                : value instanceof Number number
+                    ? FieldValue.of(number.longValue())
+                    : FieldValue.of(value.toString()));
+      }
+    });
     return FieldTable.of(fields);
   }
 }

@@ -116,13 +116,12 @@ record AmqpMessageRoutes(AmqpBroker broker, NodeReporter reporter) {
     int queues = worker.publish(access, table, message, confirm).size();
     worker.publishes(ClientKind.AMQP.protocol()).add(message, queues, true);
     confirm.done(true);
-    return stored.thenApply(
-        ok -> {
-          if (!ok) {
-            throw ApiException.badRequest("Unable to publish message. Check queue limits.");
-          }
-          return queues > 0;
-        });
+    return stored.thenApply(ok -> {
+      if (!ok) {
+        throw ApiException.badRequest("Unable to publish message. Check queue limits.");
+      }
+      return queues > 0;
+    });
   }
 
   /** Returns the path's queue, if the caller may read it. */
@@ -139,9 +138,8 @@ record AmqpMessageRoutes(AmqpBroker broker, NodeReporter reporter) {
     }
     ExclusiveQueues connection = request.caller().connection(broker);
     return BlockingWait.result(
-        broker.call(
-            worker ->
-                completedFuture(worker.topology().queue(queue.vhost(), queue.name(), connection))));
+        broker.call(worker ->
+            completedFuture(worker.topology().queue(queue.vhost(), queue.name(), connection))));
   }
 
   /** Serves a request that takes messages, once there is memory for as many as it may hold. */
@@ -233,14 +231,13 @@ record AmqpMessageRoutes(AmqpBroker broker, NodeReporter reporter) {
             .ready();
     List<StreamedJson> rendered =
         IntStream.range(0, messages.size())
-            .mapToObj(
-                i ->
-                    MessageJson.render(
-                        messages.get(i),
-                        Math.max(0, ready - i - 1),
-                        truncate,
-                        false,
-                        JsonMappers.object()))
+            .mapToObj(i ->
+                MessageJson.render(
+                    messages.get(i),
+                    Math.max(0, ready - i - 1),
+                    truncate,
+                    false,
+                    JsonMappers.object()))
             .toList();
     long bytes =
         messages.stream()

@@ -187,10 +187,9 @@ final class AmqpScrape {
         name,
         help,
         node.logins().stream()
-            .map(
-                counts ->
-                    new MetricsSnapshot.Sample(
-                        MetricLabels.of("protocol", counts.protocol()), value.applyAsLong(counts)))
+            .map(counts ->
+                new MetricsSnapshot.Sample(
+                    MetricLabels.of("protocol", counts.protocol()), value.applyAsLong(counts)))
             .toList());
   }
 
@@ -273,11 +272,10 @@ final class AmqpScrape {
         "mqtt_store_usage_ratio",
         "How full each of the cluster's MQTT stores is; at 1 its largest vhost is refused",
         stores.stream()
-            .map(
-                store ->
-                    new MetricsSnapshot.Sample(
-                        MetricLabels.of("store", store),
-                        broker.catalog().limits().usage(broker.definitions(), store)))
+            .map(store ->
+                new MetricsSnapshot.Sample(
+                    MetricLabels.of("store", store),
+                    broker.catalog().limits().usage(broker.definitions(), store)))
             .toList());
     new Group<>(
             broker.definitions().all(Vhost.class).map(Vhost::name).toList(),
@@ -296,10 +294,8 @@ final class AmqpScrape {
         name,
         help,
         protocols.stream()
-            .map(
-                p ->
-                    new MetricsSnapshot.Sample(
-                        MetricLabels.of("protocol", p), value.applyAsLong(p)))
+            .map(p ->
+                new MetricsSnapshot.Sample(MetricLabels.of("protocol", p), value.applyAsLong(p)))
             .toList());
   }
 
@@ -341,11 +337,10 @@ final class AmqpScrape {
       List<MetricsSnapshot.Sample> samples = new ArrayList<>();
       counters
           .died(reason)
-          .forEach(
-              (series, count) ->
-                  samples.add(
-                      new MetricsSnapshot.Sample(
-                          deadLetterLabels(series.type(), series.strategy()), count)));
+          .forEach((series, count) ->
+              samples.add(
+                  new MetricsSnapshot.Sample(
+                      deadLetterLabels(series.type(), series.strategy()), count)));
       addFamily(
           "global_messages_dead_lettered_" + reason.label() + "_total",
           "Messages dead-lettered or dropped for the reason " + reason.label(),
@@ -373,10 +368,9 @@ final class AmqpScrape {
   private void addEachQueue(List<String> vhosts) {
     List<Owned> owned =
         BlockingWait.result(reporter.queues()).queues().stream()
-            .flatMap(
-                each ->
-                    Stream.ofNullable(broker.definitions().queue(each.id()))
-                        .map(queue -> new Owned(queue, each.stats())))
+            .flatMap(each ->
+                Stream.ofNullable(broker.definitions().queue(each.id()))
+                    .map(queue -> new Owned(queue, each.stats())))
             .filter(q -> q.queue.type() != QueueType.DELAY)
             .filter(q -> vhosts.isEmpty() || vhosts.contains(q.queue.vhost()))
             .toList();
@@ -451,10 +445,9 @@ final class AmqpScrape {
           "shovel_" + type,
           "The " + type + " shovels on this node",
           counts.entrySet().stream()
-              .map(
-                  count ->
-                      new MetricsSnapshot.Sample(
-                          MetricLabels.of("status", count.getKey()), count.getValue()))
+              .map(count ->
+                  new MetricsSnapshot.Sample(
+                      MetricLabels.of("status", count.getKey()), count.getValue()))
               .toList());
     }
   }

@@ -116,11 +116,10 @@ record BindingRoutes(AmqpBroker broker) {
     return between(request)
         .filter(binding -> propertiesKey(binding).equals(key))
         .findAny()
-        .or(
-            () ->
-                between(request)
-                    .filter(binding -> URLDecoder.decode(propertiesKey(binding), UTF_8).equals(key))
-                    .findAny())
+        .or(() ->
+            between(request)
+                .filter(binding -> URLDecoder.decode(propertiesKey(binding), UTF_8).equals(key))
+                .findAny())
         .orElseThrow(ApiException::notFound);
   }
 

@@ -114,12 +114,11 @@ final class ClusterQuery {
   /** Returns the counts of the queues that are available, by id. */
   CompletableFuture<Map<Long, QueueStats>> queues() {
     return ask(NodeReporter.QUEUES, true)
-        .thenApply(
-            reports -> {
-              Map<Long, QueueStats> all = new HashMap<>();
-              reports.values().forEach(report -> all.putAll(report.byId()));
-              return all;
-            });
+        .thenApply(reports -> {
+          Map<Long, QueueStats> all = new HashMap<>();
+          reports.values().forEach(report -> all.putAll(report.byId()));
+          return all;
+        });
   }
 
   /** Like {@link #queues()}, but gives an owner that has just taken over a moment to start. */
@@ -129,69 +128,59 @@ final class ClusterQuery {
 
   private CompletableFuture<Map<Long, QueueStats>> queues(List<Queue> wanted, long deadlineMs) {
     return queues()
-        .thenCompose(
-            all -> {
-              boolean starting =
-                  wanted.stream()
-                      .filter(
-                          queue ->
-                              !all.containsKey(queue.id())
-                                  && !broker.definitions().isDeleted(queue.id()))
-                      .anyMatch(
-                          queue -> broker.cluster().liveBrokers().contains(owner(broker, queue)));
-              Executor later =
-                  CompletableFuture.delayedExecutor(
-                      RETRY_MS, TimeUnit.MILLISECONDS, BlockingTaskThreadPools.cpu());
-              return starting && broker.clock().monotonicMs() < deadlineMs
-                  ? completedFuture(0).thenComposeAsync(unused -> queues(wanted, deadlineMs), later)
-                  : completedFuture(all);
-            });
+        .thenCompose(all -> {
+          boolean starting =
+              wanted.stream()
+                  .filter(queue ->
+                      !all.containsKey(queue.id()) && !broker.definitions().isDeleted(queue.id()))
+                  .anyMatch(queue -> broker.cluster().liveBrokers().contains(owner(broker, queue)));
+          Executor later =
+              CompletableFuture.delayedExecutor(
+                  RETRY_MS, TimeUnit.MILLISECONDS, BlockingTaskThreadPools.cpu());
+          return starting && broker.clock().monotonicMs() < deadlineMs
+              ? completedFuture(0).thenComposeAsync(unused -> queues(wanted, deadlineMs), later)
+              : completedFuture(all);
+        });
   }
 
   /** Returns the ids of the single active consumers. */
   CompletableFuture<Set<Long>> activeConsumers() {
     return ask(NodeReporter.ACTIVE, true)
-        .thenApply(
-            reports ->
-                reports.values().stream()
-                    .flatMap(report -> report.ids().stream())
-                    .collect(Collectors.toSet()));
+        .thenApply(reports ->
+            reports.values().stream()
+                .flatMap(report -> report.ids().stream())
+                .collect(Collectors.toSet()));
   }
 
   /** Returns the connections, by name. */
   CompletableFuture<List<ConnectionInfo>> connections(NodeReporter.Filter filter) {
     return ask(NodeReporter.CONNECTIONS, filter)
-        .thenApply(
-            reports ->
-                reports.values().stream()
-                    .flatMap(report -> report.connections().stream())
-                    .sorted(Comparator.comparing(ConnectionInfo::name))
-                    .toList());
+        .thenApply(reports ->
+            reports.values().stream()
+                .flatMap(report -> report.connections().stream())
+                .sorted(Comparator.comparing(ConnectionInfo::name))
+                .toList());
   }
 
   /** Returns the numbers of all but queues. {@code each} adds every connection's and channel's. */
   CompletableFuture<StatTotals> counts(boolean each) {
     return ask(NodeReporter.COUNTS, each)
-        .thenApply(
-            answers -> {
-              StatTotals tally = new StatTotals();
-              List<Member> all = broker.members().all();
-              lastCounts.keySet().removeIf(run -> !all.contains(run) && !all.contains(run.ended()));
-              lastCounts.entrySet().stream()
-                  .filter(last -> !answers.containsKey(last.getKey()))
-                  .forEach(last -> tally.add(last.getValue()));
-              answers.forEach(
-                  (member, rows) -> {
-                    tally.add(rows);
-                    lastCounts.put(
-                        member,
-                        new StatTotals.Rows(
-                            rows.rows().stream()
-                                .filter(row -> isShared(row.key().stat()))
-                                .toList()));
-                  });
-              return tally;
-            });
+        .thenApply(answers -> {
+          StatTotals tally = new StatTotals();
+          List<Member> all = broker.members().all();
+          lastCounts.keySet().removeIf(run -> !all.contains(run) && !all.contains(run.ended()));
+          lastCounts.entrySet().stream()
+              .filter(last -> !answers.containsKey(last.getKey()))
+              .forEach(last -> tally.add(last.getValue()));
+          answers.forEach((member, rows) -> {
+            tally.add(rows);
+            lastCounts.put(
+                member,
+                new StatTotals.Rows(
+                    rows.rows().stream().filter(row -> isShared(row.key().stat())).toList()));
+          });
+          return tally;
+        });
   }
 
   private static boolean isShared(StatGroup stat) {
@@ -229,17 +218,15 @@ final class ClusterQuery {
   private CompletableFuture<QueueChanges> changes(Member member, long cursor) {
     // Releases up to 0.4 refuse the call, and can only list all their queues.
     return call(member, NodeReporter.CHANGES, cursor)
-        .exceptionallyCompose(
-            failure ->
-                Failures.cause(failure) instanceof TimeoutException
-                    ? CompletableFuture.failedFuture(failure)
-                    : call(member, NodeReporter.QUEUES, true)
-                        .thenApplyAsync(
-                            all ->
-                                new QueueChanges(
-                                    QueueChanges.ALL,
-                                    ShardReport.of(broker.definitions(), all.byId())),
-                            BlockingTaskThreadPools.cpu()));
+        .exceptionallyCompose(failure ->
+            Failures.cause(failure) instanceof TimeoutException
+                ? CompletableFuture.failedFuture(failure)
+                : call(member, NodeReporter.QUEUES, true)
+                    .thenApplyAsync(
+                        all ->
+                            new QueueChanges(
+                                QueueChanges.ALL, ShardReport.of(broker.definitions(), all.byId())),
+                        BlockingTaskThreadPools.cpu()));
   }
 
   private StatTotals addQueues(StatTotals tally, Map<Member, QueueChanges> answers) {

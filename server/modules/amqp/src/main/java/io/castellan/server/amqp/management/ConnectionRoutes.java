@@ -163,10 +163,9 @@ record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory hist
     return Listing.of(
         request,
         ask(request, request.path("user")).stream()
-            .map(
-                c ->
-                    ManagementJson.object(
-                        "name", c.name(), "vhost", c.vhost(), "user", c.user(), "node", c.node())));
+            .map(c ->
+                ManagementJson.object(
+                    "name", c.name(), "vhost", c.vhost(), "user", c.user(), "node", c.node())));
   }
 
   private ManagementResponse close(ManagementRequest request) {
@@ -274,11 +273,10 @@ record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory hist
 
   private static Stream<Channel> channels(List<ConnectionInfo> connections) {
     return connections.stream()
-        .flatMap(
-            connection ->
-                connection.channels().stream()
-                    .sorted(Comparator.comparingInt(ChannelInfo::number))
-                    .map(channel -> new Channel(connection, channel)));
+        .flatMap(connection ->
+            connection.channels().stream()
+                .sorted(Comparator.comparingInt(ChannelInfo::number))
+                .map(channel -> new Channel(connection, channel)));
   }
 
   static Stream<Subscriber> consumers(List<ConnectionInfo> connections) {

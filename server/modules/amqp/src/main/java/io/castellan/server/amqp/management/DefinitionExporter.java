@@ -118,10 +118,9 @@ final class DefinitionExporter {
                 Listing.sorted(
                     request
                         .all(Binding.class)
-                        .filter(
-                            binding ->
-                                !(definitions.get(binding.destinationKey()) instanceof Queue queue)
-                                    || isExported(queue))),
+                        .filter(binding ->
+                            !(definitions.get(binding.destinationKey()) instanceof Queue queue)
+                                || isExported(queue))),
                 strip.compose(DefinitionViews::binding))
             .close());
   }

@@ -235,17 +235,15 @@ final class DefinitionImporter {
 
   private void putWithLimits(Definition owner, List<Definition> limits) {
     added.put(owner.key(), owner);
-    step(
-        () ->
-            broker
-                .catalog()
-                .submit(new Change.Put(owner))
-                .thenCompose(
-                    unused ->
-                        CompletableFuture.allOf(
-                            limits.stream()
-                                .map(limit -> broker.catalog().submit(new Change.Put(limit)))
-                                .toArray(CompletableFuture<?>[]::new))));
+    step(() ->
+        broker
+            .catalog()
+            .submit(new Change.Put(owner))
+            .thenCompose(unused ->
+                CompletableFuture.allOf(
+                    limits.stream()
+                        .map(limit -> broker.catalog().submit(new Change.Put(limit)))
+                        .toArray(CompletableFuture<?>[]::new))));
   }
 
   private void addParameter(JsonFields entry) {
@@ -285,10 +283,9 @@ final class DefinitionImporter {
     if (find(exchange.key()) == null) {
       Arguments.check(exchange);
       added.put(exchange.key(), exchange);
-      step(
-          () ->
-              broker.call(
-                  worker -> worker.topology().declareExchange(access(exchange.vhost()), exchange)));
+      step(() ->
+          broker.call(
+              worker -> worker.topology().declareExchange(access(exchange.vhost()), exchange)));
     }
   }
 
@@ -340,11 +337,9 @@ final class DefinitionImporter {
       }
       List<Long> offsets = entry.offsets("feed_offsets");
       added.put(queue.key(), queue);
-      step(
-          () ->
-              broker.call(
-                  worker ->
-                      worker.topology().declareQueue(access(vhost), declaration, null, offsets)));
+      step(() ->
+          broker.call(
+              worker -> worker.topology().declareQueue(access(vhost), declaration, null, offsets)));
       if (namesTopic) {
         phases.add(new ArrayList<>());
       }

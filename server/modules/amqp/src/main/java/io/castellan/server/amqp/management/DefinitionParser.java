@@ -102,10 +102,8 @@ final class DefinitionParser {
     vhosts
         .json()
         .fieldNames()
-        .forEachRemaining(
-            vhost ->
-                rules.add(
-                    permission(vhosts.object(vhost).with("vhost", vhost).with("user", user))));
+        .forEachRemaining(vhost ->
+            rules.add(permission(vhosts.object(vhost).with("vhost", vhost).with("user", user))));
     return rules;
   }
 

@@ -142,13 +142,12 @@ final class DefinitionViews {
                     .all(Policy.class)
                     .filter(policy -> policy.operator() && scope.test(policy.vhost())))
             .stream()
-            .map(
-                policy ->
-                    parameter(
-                        policy.vhost(),
-                        OPERATOR_POLICY,
-                        policy.name(),
-                        policy(policy).remove(List.of("vhost", "name"))));
+            .map(policy ->
+                parameter(
+                    policy.vhost(),
+                    OPERATOR_POLICY,
+                    policy.name(),
+                    policy(policy).remove(List.of("vhost", "name"))));
     Stream<ObjectNode> shovels =
         Listing.sorted(
                 definitions
@@ -181,9 +180,8 @@ final class DefinitionViews {
         .forEach(
             parameter -> all.put(parameter.name(), ManagementJson.parseStored(parameter.json())));
     return all.entrySet().stream()
-        .map(
-            parameter ->
-                ManagementJson.object("name", parameter.getKey(), "value", parameter.getValue()));
+        .map(parameter ->
+            ManagementJson.object("name", parameter.getKey(), "value", parameter.getValue()));
   }
 
   static ObjectNode exchange(Exchange x) {

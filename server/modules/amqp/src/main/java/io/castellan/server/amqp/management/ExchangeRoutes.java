@@ -60,9 +60,8 @@ record ExchangeRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory histor
         calls.add(
             survey
                 .stats(hidden)
-                .thenAccept(
-                    stats ->
-                        stats.ifPresent(known -> counts.put(exchange.key(), known.messages()))));
+                .thenAccept(stats ->
+                    stats.ifPresent(known -> counts.put(exchange.key(), known.messages()))));
       }
     }
     return BlockingWait.result(

@@ -231,10 +231,8 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
     String pattern = ReplicaRoutes.pattern(request.has("pattern") ? request.path("pattern") : "");
     PlacedTopics topics = broker.membership().topics();
     Map<String, List<Integer>> partitions =
-        topics.select(
-            (topic, partition) ->
-                topic.kind() == TopicView.Kind.QUORUM
-                    && !hasLeader(topic.partitions().get(partition)));
+        topics.select((topic, partition) ->
+            topic.kind() == TopicView.Kind.QUORUM && !hasLeader(topic.partitions().get(partition)));
     List<ObjectNode> queues =
         describe(
             request,
@@ -258,10 +256,9 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
     int self = broker.self().brokerId();
     PlacedTopics topics = broker.membership().topics();
     Map<String, List<Integer>> behind =
-        topics.select(
-            (topic, partition) ->
-                topic.partitions().get(partition).replicas().contains(self)
-                    && !topic.partitions().get(partition).isr().contains(self));
+        topics.select((topic, partition) ->
+            topic.partitions().get(partition).replicas().contains(self)
+                && !topic.partitions().get(partition).isr().contains(self));
     return behind.isEmpty()
         ? okUnless(broker.shards().reasonLoading(true), null)
         : failed(
@@ -273,17 +270,16 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
   private List<ObjectNode> describe(ManagementRequest request, List<Queue> queues) {
     return queues.stream()
         .filter(queue -> request.caller().maySee(broker.definitions(), queue.vhost()))
-        .map(
-            queue ->
-                ManagementJson.object(
-                    "name",
-                    queue.name(),
-                    "virtual_host",
-                    queue.vhost(),
-                    "readable_name",
-                    queue.toString(),
-                    "type",
-                    queue.type().label()))
+        .map(queue ->
+            ManagementJson.object(
+                "name",
+                queue.name(),
+                "virtual_host",
+                queue.vhost(),
+                "readable_name",
+                queue.toString(),
+                "type",
+                queue.type().label()))
         .toList();
   }
 
@@ -320,16 +316,15 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
           .map(certificate -> certificate.getNotAfter().toInstant())
           .filter(limit::isAfter)
           .min(Comparator.naturalOrder())
-          .ifPresent(
-              end ->
-                  expiring.add(
-                      ManagementJson.object(
-                          "node",
-                          broker.self().name(),
-                          "port",
-                          listener.address().getPort(),
-                          "certfile_expires_on",
-                          end.toString())));
+          .ifPresent(end ->
+              expiring.add(
+                  ManagementJson.object(
+                      "node",
+                      broker.self().name(),
+                      "port",
+                      listener.address().getPort(),
+                      "certfile_expires_on",
+                      end.toString())));
     }
     return expiring.isEmpty() ? ok() : failed("Certificates expiring", "expired", expiring);
   }

@@ -172,12 +172,11 @@ public final class Management implements HttpApi, AutoCloseable {
   private List<NodeReporter.Listening> listening() {
     return Stream.concat(
             ports().stream(), Stream.of(new Port("clustering", broker.config().clusterAddress())))
-        .map(
-            port ->
-                new NodeReporter.Listening(
-                    port.protocol,
-                    NetUtil.toAddressString(port.address.getAddress()),
-                    port.address.getPort()))
+        .map(port ->
+            new NodeReporter.Listening(
+                port.protocol,
+                NetUtil.toAddressString(port.address.getAddress()),
+                port.address.getPort()))
         .filter(port -> port.port() != 0)
         .toList();
   }

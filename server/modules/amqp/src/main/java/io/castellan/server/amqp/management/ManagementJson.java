@@ -45,12 +45,11 @@ final class ManagementJson {
 
   private static ObjectMapper mapper(long maxTokens) {
     JsonFactory factory =
-        JsonFactories.limited(
-            limits ->
-                limits
-                    .maxTokenCount(maxTokens)
-                    .maxNestingDepth(FieldTable.MAX_DEPTH / 2)
-                    .maxStringLength(Integer.MAX_VALUE));
+        JsonFactories.limited(limits ->
+            limits
+                .maxTokenCount(maxTokens)
+                .maxNestingDepth(FieldTable.MAX_DEPTH / 2)
+                .maxStringLength(Integer.MAX_VALUE));
     return JsonMappers.strict(factory)
         .addModule(new SimpleModule().addDeserializer(JsonNode.class, new FirstKeyWins()))
         .build();
@@ -145,10 +144,8 @@ final class ManagementJson {
     Map<String, FieldValue> entries = new LinkedHashMap<>();
     object
         .properties()
-        .forEach(
-            entry ->
-                entries.put(
-                    JsonFields.shortString("a key", entry.getKey()), value(entry.getValue())));
+        .forEach(entry ->
+            entries.put(JsonFields.shortString("a key", entry.getKey()), value(entry.getValue())));
     return FieldTable.of(entries);
   }
 

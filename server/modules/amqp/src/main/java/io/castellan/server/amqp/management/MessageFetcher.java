@@ -50,12 +50,11 @@ final class MessageFetcher implements AutoCloseable {
       return null;
     }
     return BlockingWait.result(
-            call(
-                unused ->
-                    worker
-                        .queues(queue)
-                        .get(queue, new MemoryPool(0))
-                        .thenApply(got -> got.map(this::hold))))
+            call(unused ->
+                worker
+                    .queues(queue)
+                    .get(queue, new MemoryPool(0))
+                    .thenApply(got -> got.map(this::hold))))
         .orElse(null);
   }
 
@@ -80,12 +79,11 @@ final class MessageFetcher implements AutoCloseable {
     CompletableFuture<Boolean> stored = new CompletableFuture<>();
     worker
         .loop()
-        .execute(
-            () -> {
-              Confirm confirm = new Confirm(stored::complete);
-              List.copyOf(held).forEach(receipt -> settle(receipt, outcome, confirm));
-              confirm.done(true);
-            });
+        .execute(() -> {
+          Confirm confirm = new Confirm(stored::complete);
+          List.copyOf(held).forEach(receipt -> settle(receipt, outcome, confirm));
+          confirm.done(true);
+        });
     BlockingWait.result(stored);
   }
 
@@ -93,10 +91,9 @@ final class MessageFetcher implements AutoCloseable {
   public void close() {
     worker
         .loop()
-        .execute(
-            () -> {
-              closed = true;
-              List.copyOf(held).forEach(receipt -> settle(receipt, Outcome.REQUEUE, null));
-            });
+        .execute(() -> {
+          closed = true;
+          List.copyOf(held).forEach(receipt -> settle(receipt, Outcome.REQUEUE, null));
+        });
   }
 }

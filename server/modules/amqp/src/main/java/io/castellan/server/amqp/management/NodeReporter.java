@@ -289,11 +289,9 @@ final class NodeReporter {
         queues
             .filter(queue -> queue.type() == QueueType.STREAM)
             .filter(stream -> ClusterQuery.owner(broker, stream) == broker.self().brokerId())
-            .map(
-                stream ->
-                    ClusterQuery.stats(broker, stream, STREAM_TIMEOUT_MS)
-                        .thenAccept(
-                            stats -> stats.ifPresent(known -> all.put(stream.id(), known))));
+            .map(stream ->
+                ClusterQuery.stats(broker, stream, STREAM_TIMEOUT_MS)
+                    .thenAccept(stats -> stats.ifPresent(known -> all.put(stream.id(), known))));
     return CompletableFuture.supplyAsync(
             () -> calls.toArray(CompletableFuture<?>[]::new), BlockingTaskThreadPools.cpu())
         .thenCompose(CompletableFuture::allOf)
@@ -305,9 +303,8 @@ final class NodeReporter {
     StatTotals tally = new StatTotals();
     connections
         .traffic()
-        .forEach(
-            (vhost, traffic) ->
-                tally.addToVhost(StatGroup.TRAFFIC, vhost, StatGroup.totals(traffic)));
+        .forEach((vhost, traffic) ->
+            tally.addToVhost(StatGroup.TRAFFIC, vhost, StatGroup.totals(traffic)));
     for (ConnectionCounts connection : open) {
       String vhost = connection.vhost();
       tally.addToVhost(

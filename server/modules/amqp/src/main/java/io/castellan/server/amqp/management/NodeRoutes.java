@@ -153,38 +153,37 @@ record NodeRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
   private void addListeners(ObjectNode json, Map<Member, NodeReport> reports) {
     ArrayNode listeners = json.putArray("listeners");
     ArrayNode contexts = json.putArray("contexts");
-    reports.forEach(
-        (member, report) -> {
-          for (NodeReporter.Listening port : report.ports()) {
-            boolean tls = port.protocol().endsWith("/ssl") || port.protocol().startsWith("https");
-            listeners.add(
-                ManagementJson.object(
-                    "node",
-                    member.name(),
-                    "protocol",
-                    port.protocol(),
-                    "ip_address",
-                    port.address(),
-                    "port",
-                    port.port(),
-                    "socket_opts",
-                    List.of(),
-                    "tls",
-                    tls));
-            if (port.protocol().matches("https?")) {
-              contexts.add(
-                  ManagementJson.object(
-                      "node",
-                      member.name(),
-                      "description",
-                      "RabbitMQ Management",
-                      "path",
-                      broker.config().managementPathPrefix() + "/",
-                      "port",
-                      Integer.toString(port.port())));
-            }
-          }
-        });
+    reports.forEach((member, report) -> {
+      for (NodeReporter.Listening port : report.ports()) {
+        boolean tls = port.protocol().endsWith("/ssl") || port.protocol().startsWith("https");
+        listeners.add(
+            ManagementJson.object(
+                "node",
+                member.name(),
+                "protocol",
+                port.protocol(),
+                "ip_address",
+                port.address(),
+                "port",
+                port.port(),
+                "socket_opts",
+                List.of(),
+                "tls",
+                tls));
+        if (port.protocol().matches("https?")) {
+          contexts.add(
+              ManagementJson.object(
+                  "node",
+                  member.name(),
+                  "description",
+                  "RabbitMQ Management",
+                  "path",
+                  broker.config().managementPathPrefix() + "/",
+                  "port",
+                  Integer.toString(port.port())));
+        }
+      }
+    });
   }
 
   /** Clients require {@code erlang_version}, and some compare it. There is no such runtime here. */
@@ -202,10 +201,9 @@ record NodeRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
 
   private static List<ObjectNode> exchangeTypes() {
     return Exchange.TYPES.stream()
-        .map(
-            type ->
-                ManagementJson.object(
-                    "name", type, "description", "The " + type + " exchange", "enabled", true))
+        .map(type ->
+            ManagementJson.object(
+                "name", type, "description", "The " + type + " exchange", "enabled", true))
         .toList();
   }
 
@@ -219,17 +217,16 @@ record NodeRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
     return Listing.of(
         request,
         node.logins().stream()
-            .map(
-                counts ->
-                    ManagementJson.object(
-                        "protocol",
-                        counts.protocol(),
-                        "auth_attempts",
-                        counts.succeeded() + counts.failed(),
-                        "auth_attempts_succeeded",
-                        counts.succeeded(),
-                        "auth_attempts_failed",
-                        counts.failed())));
+            .map(counts ->
+                ManagementJson.object(
+                    "protocol",
+                    counts.protocol(),
+                    "auth_attempts",
+                    counts.succeeded() + counts.failed(),
+                    "auth_attempts_succeeded",
+                    counts.succeeded(),
+                    "auth_attempts_failed",
+                    counts.failed())));
   }
 
   private Stream<ObjectNode> nodes() {

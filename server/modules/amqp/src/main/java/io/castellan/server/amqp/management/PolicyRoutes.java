@@ -223,10 +223,9 @@ record PolicyRoutes(AmqpBroker broker) {
         request,
         limited(Limit::vhost)
             .filter(scope)
-            .map(
-                vhost ->
-                    ManagementJson.object(
-                        "vhost", vhost, "value", DefinitionViews.limits(definitions, vhost, ""))));
+            .map(vhost ->
+                ManagementJson.object(
+                    "vhost", vhost, "value", DefinitionViews.limits(definitions, vhost, ""))));
   }
 
   private ManagementResponse listUserLimits(ManagementRequest request) {
@@ -234,13 +233,9 @@ record PolicyRoutes(AmqpBroker broker) {
         request,
         limited(Limit::user)
             .filter(request.caller()::mayWatch)
-            .map(
-                user ->
-                    ManagementJson.object(
-                        "user",
-                        user,
-                        "value",
-                        DefinitionViews.limits(broker.definitions(), "", user)))
+            .map(user ->
+                ManagementJson.object(
+                    "user", user, "value", DefinitionViews.limits(broker.definitions(), "", user)))
             .filter(named(request, "user")));
   }
 

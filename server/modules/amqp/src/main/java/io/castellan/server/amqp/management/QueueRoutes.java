@@ -255,11 +255,10 @@ record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
     request.access().checkQueue(VhostAccess.Right.READ, queue.name());
     ExclusiveQueues connection = request.caller().connection(broker);
     BlockingWait.result(
-        broker.call(
-            worker ->
-                worker
-                    .queues(queue)
-                    .purge(worker.topology().queue(queue.vhost(), queue.name(), connection))));
+        broker.call(worker ->
+            worker
+                .queues(queue)
+                .purge(worker.topology().queue(queue.vhost(), queue.name(), connection))));
     return ManagementResponse.noContent();
   }
 }

@@ -60,12 +60,8 @@ final class Rates {
 
   private static void addSamples(ObjectNode details, List<StatHistory.Sample> samples, int index) {
     ArrayNode array = details.putArray("samples");
-    samples.forEach(
-        sample ->
-            array
-                .addObject()
-                .put("sample", sample.values()[index])
-                .put("timestamp", sample.atMs()));
+    samples.forEach(sample ->
+        array.addObject().put("sample", sample.values()[index]).put("timestamp", sample.atMs()));
     if (samples.size() > 1) {
       StatHistory.Sample last = samples.get(0);
       StatHistory.Sample first = samples.get(samples.size() - 1);

@@ -99,16 +99,15 @@ final class Redrive {
     }
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     Confirm stored =
-        new Confirm(
-            ok -> {
-              // A queue that was deleted meanwhile confirms what it drops.
-              boolean arrived = ok && !broker.definitions().isDeleted(target.id());
-              Confirm acked = new Confirm(unused -> done.complete(arrived));
-              if (arrived) {
-                getter.settle(delivery.receipt(), Outcome.ACK, acked);
-              }
-              acked.done(true);
-            });
+        new Confirm(ok -> {
+          // A queue that was deleted meanwhile confirms what it drops.
+          boolean arrived = ok && !broker.definitions().isDeleted(target.id());
+          Confirm acked = new Confirm(unused -> done.complete(arrived));
+          if (arrived) {
+            getter.settle(delivery.receipt(), Outcome.ACK, acked);
+          }
+          acked.done(true);
+        });
     worker.enqueue(access, List.of(target), restore(deadLetter, death, target), stored);
     stored.done(true);
     return done;

@@ -40,9 +40,8 @@ record ReplicaRoutes(AmqpBroker broker) {
         broker
             .definitions()
             .all(TopicLink.class)
-            .filter(
-                link ->
-                    link.created() && link.topicId().equals(broker.cluster().topicId(link.topic())))
+            .filter(link ->
+                link.created() && link.topicId().equals(broker.cluster().topicId(link.topic())))
             .map(link -> ManagementJson.object("name", link.topic())));
   }
 
@@ -101,14 +100,12 @@ record ReplicaRoutes(AmqpBroker broker) {
     List<Queue> queues =
         request
             .all(Queue.class)
-            .filter(
-                queue ->
-                    queue.type() != QueueType.DELAY
-                        && (type.equals("all") || type.equals(queue.type().label())))
-            .filter(
-                queue ->
-                    NamePattern.matches(vhosts, queue.vhost())
-                        && NamePattern.matches(names, queue.name()))
+            .filter(queue ->
+                queue.type() != QueueType.DELAY
+                    && (type.equals("all") || type.equals(queue.type().label())))
+            .filter(queue ->
+                NamePattern.matches(vhosts, queue.vhost())
+                    && NamePattern.matches(names, queue.name()))
             .toList();
     Set<String> topics =
         queues.stream()

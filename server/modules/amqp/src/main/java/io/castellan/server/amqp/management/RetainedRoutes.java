@@ -53,12 +53,11 @@ final class RetainedRoutes {
             .all(Vhost.class)
             .map(Vhost::name)
             .sorted()
-            .map(
-                vhost ->
-                    JsonMappers.object()
-                        .put("vhost", vhost)
-                        .put("retained", broker.definitions().table(vhost, RETAINED).size())
-                        .put("sessions", broker.definitions().table(vhost, SESSIONS).size())));
+            .map(vhost ->
+                JsonMappers.object()
+                    .put("vhost", vhost)
+                    .put("retained", broker.definitions().table(vhost, RETAINED).size())
+                    .put("sessions", broker.definitions().table(vhost, SESSIONS).size())));
   }
 
   private ManagementResponse export(ManagementRequest request) {
@@ -88,12 +87,10 @@ final class RetainedRoutes {
     List<CompletableFuture<Boolean>> results =
         live.stream()
             .filter(state -> broker.definitions().get(state.key()) == null)
-            .map(
-                state ->
-                    broker
-                        .catalog()
-                        .submit(
-                            new Change.Fenced(fence, 0, List.of(), List.of(state), true, false)))
+            .map(state ->
+                broker
+                    .catalog()
+                    .submit(new Change.Fenced(fence, 0, List.of(), List.of(state), true, false)))
             .toList();
     ObjectNode result = JsonMappers.object();
     int stored = 0;

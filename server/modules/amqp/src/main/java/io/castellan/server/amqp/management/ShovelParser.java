@@ -147,10 +147,9 @@ final class ShovelParser {
   private List<Method> declaration(String side, @Nullable String queue) {
     FieldTable arguments = table(side + "-queue-args");
     Arguments.problems(arguments)
-        .forEach(
-            (argument, problem) ->
-                problems.push(
-                    "invalid arg '%s' in %s-queue-args: %s".formatted(argument, side, problem)));
+        .forEach((argument, problem) ->
+            problems.push(
+                "invalid arg '%s' in %s-queue-args: %s".formatted(argument, side, problem)));
     boolean passive = flag(side + "-predeclared", predeclared);
     return queue == null
         ? List.of()

@@ -57,22 +57,19 @@ record ShovelRoutes(AmqpBroker broker, ClusterQuery cluster) {
     List<ObjectNode> rows = new ArrayList<>();
     Set<Definition.Key> reported = new HashSet<>();
     BlockingWait.result(cluster.ask(Shovels.STATUS, true))
-        .forEach(
-            (member, report) -> {
-              for (ShovelStatus shovel : report.shovels()) {
-                reported.add(Parameter.key(shovel.vhost(), Shovels.COMPONENT, shovel.name()));
-                rows.add(json(member.name(), shovel));
-              }
-            });
+        .forEach((member, report) -> {
+          for (ShovelStatus shovel : report.shovels()) {
+            reported.add(Parameter.key(shovel.vhost(), Shovels.COMPONENT, shovel.name()));
+            rows.add(json(member.name(), shovel));
+          }
+        });
     // These are between two nodes, or two runs.
     long nowMs = broker.clock().wallClockMs();
     request
         .all(Parameter.class)
         .filter(p -> p.component().equals(Shovels.COMPONENT) && !reported.contains(p.key()))
-        .map(
-            p ->
-                new ShovelStatus(
-                    p.vhost(), p.name(), ShovelStatus.STARTING, nowMs, FieldTable.EMPTY))
+        .map(p ->
+            new ShovelStatus(p.vhost(), p.name(), ShovelStatus.STARTING, nowMs, FieldTable.EMPTY))
         .forEach(shovel -> rows.add(json(broker.self().name(), shovel)));
     return Listing.of(
         request,

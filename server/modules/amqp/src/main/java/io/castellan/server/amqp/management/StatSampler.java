@@ -67,14 +67,13 @@ final class StatSampler implements AutoCloseable {
       completedFuture(cursors)
           .thenComposeAsync(survey::sample, BlockingTaskThreadPools.cpu())
           .thenAccept(tally -> history.record(atMs, tally.all(), survey::isQueue))
-          .whenComplete(
-              (unused, failure) -> {
-                sampling.set(false);
-                if (failure != null) {
-                  cursors.clear();
-                  log.debug("Failed to sample the message rates", failure);
-                }
-              });
+          .whenComplete((unused, failure) -> {
+            sampling.set(false);
+            if (failure != null) {
+              cursors.clear();
+              log.debug("Failed to sample the message rates", failure);
+            }
+          });
     }
   }
 

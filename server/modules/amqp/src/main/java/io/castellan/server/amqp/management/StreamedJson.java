@@ -41,11 +41,8 @@ final class StreamedJson implements Iterator<byte[]> {
     if (!list.isEmpty()) {
       parts.add(
           IntStream.range(0, 2 * list.size() - 1)
-              .mapToObj(
-                  i ->
-                      i % 2 == 0
-                          ? JsonMappers.bytes(render.apply(list.get(i / 2)))
-                          : new byte[] {','})
+              .mapToObj(i ->
+                  i % 2 == 0 ? JsonMappers.bytes(render.apply(list.get(i / 2))) : new byte[] {','})
               .iterator());
     }
     return add("]");

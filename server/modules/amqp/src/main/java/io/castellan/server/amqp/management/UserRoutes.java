@@ -163,9 +163,8 @@ record UserRoutes(AmqpBroker broker) {
 
   private List<TopicPermission> topics(ManagementRequest request) {
     return granted(request, TopicPermission.class).stream()
-        .filter(
-            permission ->
-                !request.has("exchange") || permission.exchange().equals(request.path("exchange")))
+        .filter(permission ->
+            !request.has("exchange") || permission.exchange().equals(request.path("exchange")))
         .toList();
   }
 

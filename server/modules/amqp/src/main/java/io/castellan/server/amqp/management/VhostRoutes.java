@@ -52,11 +52,10 @@ record VhostRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
     broker
         .members()
         .all()
-        .forEach(
-            member ->
-                states.put(
-                    member.name(),
-                    broker.members().isRunning(member.brokerId()) ? "running" : "nodedown"));
+        .forEach(member ->
+            states.put(
+                member.name(),
+                broker.members().isRunning(member.brokerId()) ? "running" : "nodedown"));
     return vhost -> {
       ObjectNode json = DefinitionViews.vhost(broker, vhost);
       ManagementJson.add(

@@ -42,14 +42,12 @@ public final class MemoryPool {
 
     /** Runs a task once the lease is granted, unless it is closed by then. */
     public void then(Executor executor, Runnable task) {
-      granted.thenRun(
-          () ->
-              executor.execute(
-                  () -> {
-                    if (!closed) {
-                      task.run();
-                    }
-                  }));
+      granted.thenRun(() ->
+          executor.execute(() -> {
+            if (!closed) {
+              task.run();
+            }
+          }));
     }
 
     @Override

@@ -84,12 +84,11 @@ public final class PeerLinks implements AutoCloseable {
     RemoteLink opening = link;
     cluster
         .connectPeer(brokerId, opening::attach)
-        .whenComplete(
-            (channel, failure) -> {
-              if (failure != null) {
-                opening.close();
-              }
-            });
+        .whenComplete((channel, failure) -> {
+          if (failure != null) {
+            opening.close();
+          }
+        });
     return link;
   }
 

@@ -274,17 +274,16 @@ final class RemoteLink extends ChannelInboundHandlerAdapter implements Link {
     }
     CompletableFuture<R> result = served.handler().handle(this, request);
     if (responds) {
-      result.whenComplete(
-          (response, failure) -> {
-            if (failure == null) {
-              write(RESPONSE, id, out -> service.response().write(out, response));
-            } else {
-              write(
-                  FAILURE,
-                  id,
-                  out -> RecordCodec.writeString(out, String.valueOf(failure.getMessage())));
-            }
-          });
+      result.whenComplete((response, failure) -> {
+        if (failure == null) {
+          write(RESPONSE, id, out -> service.response().write(out, response));
+        } else {
+          write(
+              FAILURE,
+              id,
+              out -> RecordCodec.writeString(out, String.valueOf(failure.getMessage())));
+        }
+      });
     }
   }
 
@@ -341,9 +340,8 @@ final class RemoteLink extends ChannelInboundHandlerAdapter implements Link {
   private void failCalls() {
     calls
         .values()
-        .forEach(
-            call ->
-                call.result.completeExceptionally(new IOException("the node cannot be reached")));
+        .forEach(call ->
+            call.result.completeExceptionally(new IOException("the node cannot be reached")));
     calls.clear();
   }
 }

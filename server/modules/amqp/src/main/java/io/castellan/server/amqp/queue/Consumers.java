@@ -20,11 +20,10 @@ final class Consumers {
    * set.
    */
   private final TreeSet<QueueConsumer> available =
-      new TreeSet<>(
-          (a, b) ->
-              a.priority != b.priority
-                  ? Integer.compare(b.priority, a.priority)
-                  : Long.compare(a.turn, b.turn));
+      new TreeSet<>((a, b) ->
+          a.priority != b.priority
+              ? Integer.compare(b.priority, a.priority)
+              : Long.compare(a.turn, b.turn));
 
   private long lastTurn;
 

@@ -793,12 +793,11 @@ public final class QueueState {
     expiry = null;
     if (backlog.deadCount() > 0) {
       phase = Phase.DRAINING;
-      backlog.forEach(
-          message -> {
-            if (message.death() == null) {
-              remove(message);
-            }
-          });
+      backlog.forEach(message -> {
+        if (message.death() == null) {
+          remove(message);
+        }
+      });
     }
   }
 

@@ -54,12 +54,11 @@ final class BodyFetch {
             session,
             new ShardApi.BodyRequest(session.shard, queue, event.id(), event.size()),
             turn);
-    fetch.result.whenComplete(
-        (message, failure) -> {
-          if (!fetch.calling) {
-            fetch.release();
-          }
-        });
+    fetch.result.whenComplete((message, failure) -> {
+      if (!fetch.calling) {
+        fetch.release();
+      }
+    });
     session.relay.loop.execute(fetch::attempt);
     return fetch.result;
   }

@@ -93,12 +93,11 @@ public final class Relay implements QueueClient {
       Set<Long> all = ConcurrentHashMap.newKeySet();
       return CompletableFuture.allOf(
               nodes.stream()
-                  .map(
-                      node ->
-                          peers
-                              .link(node)
-                              .call(LIST, shard)
-                              .thenAccept(found -> all.addAll(found.ids())))
+                  .map(node ->
+                      peers
+                          .link(node)
+                          .call(LIST, shard)
+                          .thenAccept(found -> all.addAll(found.ids())))
                   .toArray(CompletableFuture<?>[]::new))
           .orTimeout(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
           .handle((unused, failure) -> Set.copyOf(all));
@@ -168,9 +167,8 @@ public final class Relay implements QueueClient {
             .add(queue.id());
       }
     }
-    byTarget.forEach(
-        (target, ids) ->
-            target.session.publish(new Op.Publish(ids, message), confirm, target.atMostOnce));
+    byTarget.forEach((target, ids) ->
+        target.session.publish(new Op.Publish(ids, message), confirm, target.atMostOnce));
   }
 
   /** MQTT delivers a message with QoS 0 at most once, whatever QoS its subscription has. */
@@ -195,9 +193,8 @@ public final class Relay implements QueueClient {
   @Override
   public CompletableFuture<Optional<Delivery>> get(Queue queue, MemoryPool turn) {
     return request(queue, new Op.Get(queue.id()), (stats, got) -> got)
-        .thenCompose(
-            got ->
-                got.isEmpty() ? completedFuture(Optional.empty()) : take(queue, got.get(0), turn));
+        .thenCompose(got ->
+            got.isEmpty() ? completedFuture(Optional.empty()) : take(queue, got.get(0), turn));
   }
 
   private CompletableFuture<Optional<Delivery>> take(
@@ -205,18 +202,16 @@ public final class Relay implements QueueClient {
     ShardSession session = session(queue);
     Receipt receipt = session.hold(queue.id(), 0, event);
     return BodyFetch.start(session, queue.id(), event, turn)
-        .whenComplete(
-            (message, failure) -> {
-              if (failure != null || message.isEmpty()) {
-                receipt.settle(Outcome.RELEASE, null);
-              }
-            })
-        .thenCompose(
-            message ->
-                message.isEmpty()
-                    ? get(queue, turn)
-                    : completedFuture(
-                        Optional.of(ShardSession.delivery(event, message.get(), receipt))));
+        .whenComplete((message, failure) -> {
+          if (failure != null || message.isEmpty()) {
+            receipt.settle(Outcome.RELEASE, null);
+          }
+        })
+        .thenCompose(message ->
+            message.isEmpty()
+                ? get(queue, turn)
+                : completedFuture(
+                    Optional.of(ShardSession.delivery(event, message.get(), receipt))));
   }
 
   @Override
@@ -229,11 +224,10 @@ public final class Relay implements QueueClient {
                 seen.stream()
                     .map(event -> BodyFetch.start(session(queue), queue.id(), event, turn))
                     .toList())
-        .thenCompose(
-            bodies ->
-                CompletableFuture.allOf(bodies.toArray(CompletableFuture<?>[]::new))
-                    .thenApply(
-                        unused -> bodies.stream().flatMap(body -> body.join().stream()).toList()));
+        .thenCompose(bodies ->
+            CompletableFuture.allOf(bodies.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                    unused -> bodies.stream().flatMap(body -> body.join().stream()).toList()));
   }
 
   /**
@@ -254,11 +248,9 @@ public final class Relay implements QueueClient {
             BodyFetch.start(session(queue), queue.id(), event, turn)
                 .thenAccept(message -> message.ifPresent(visitor));
     request(queue, new Op.Scan(queue.id(), id), (stats, page) -> List.copyOf(page))
-        .thenCompose(
-            page ->
-                CompletableFuture.allOf(
-                        page.stream().map(visit).toArray(CompletableFuture<?>[]::new))
-                    .thenApply(visited -> page))
+        .thenCompose(page ->
+            CompletableFuture.allOf(page.stream().map(visit).toArray(CompletableFuture<?>[]::new))
+                .thenApply(visited -> page))
         .whenCompleteAsync(
             (page, failure) -> {
               if (failure != null) {

@@ -92,16 +92,15 @@ final class RelayConsumer implements QueueClient.Subscription {
         pass(event, event.message());
       } else {
         fetch = BodyFetch.start(session, queue, event, receiver.turn());
-        fetch.whenComplete(
-            (message, failure) -> {
-              fetch = null;
-              if (failure == null) {
-                pass(event, message.orElse(null));
-                next();
-              } else if (failure instanceof AmqpException refusal) {
-                receiver.onFailure(refusal);
-              }
-            });
+        fetch.whenComplete((message, failure) -> {
+          fetch = null;
+          if (failure == null) {
+            pass(event, message.orElse(null));
+            next();
+          } else if (failure instanceof AmqpException refusal) {
+            receiver.onFailure(refusal);
+          }
+        });
       }
     }
   }

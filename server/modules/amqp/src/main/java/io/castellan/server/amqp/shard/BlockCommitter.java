@@ -125,12 +125,11 @@ final class BlockCommitter {
 
   /** Fails in a task of its own, because the store must not be rolled back within an operation. */
   void fail(String reason, boolean damaged) {
-    lane.execute(
-        () -> {
-          if (!stopped) {
-            listener.onFailure(reason, damaged);
-          }
-        });
+    lane.execute(() -> {
+      if (!stopped) {
+        listener.onFailure(reason, damaged);
+      }
+    });
   }
 
   private void release() {

@@ -192,15 +192,14 @@ final class DeadLetterWindow {
     // again in its queue while the dead letter exchange has it too.
     Message[] read = new Message[1];
     committer.read(entry.location(), message -> read[0] = message);
-    committer.afterCommit(
-        () -> {
-          flight.sentMs = lane.clock().monotonicMs();
-          sent.add(flight);
-          host.forward(
-              new Forwarding(
-                  from, settings, read[0], entry.death(), orphan, nextOfferMs, source.deferring),
-              result -> lane.execute(() -> whenDone.accept(result)));
-        });
+    committer.afterCommit(() -> {
+      flight.sentMs = lane.clock().monotonicMs();
+      sent.add(flight);
+      host.forward(
+          new Forwarding(
+              from, settings, read[0], entry.death(), orphan, nextOfferMs, source.deferring),
+          result -> lane.execute(() -> whenDone.accept(result)));
+    });
   }
 
   private void onForwarded(

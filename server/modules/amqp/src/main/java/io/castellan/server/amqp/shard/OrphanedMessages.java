@@ -214,11 +214,10 @@ final class OrphanedMessages {
     }
     if (!applied.isEmpty()) {
       committer.writer().begin(); // A leader that has been replaced cannot commit.
-      committer.afterCommit(
-          () -> {
-            records.flush();
-            lane.schedule(RETIRE_MS, () -> applied.forEach(this::retire));
-          });
+      committer.afterCommit(() -> {
+        records.flush();
+        lane.schedule(RETIRE_MS, () -> applied.forEach(this::retire));
+      });
     }
   }
 

@@ -321,12 +321,11 @@ final class Shard {
         blocks.stream()
             .filter(block -> Block.isSalvaged(requireNonNull(block.value())))
             .findFirst()
-            .ifPresent(
-                block ->
-                    log.warn(
-                        "Skipped the damaged part of a log. Messages in it are lost, and those whose acks were in it are delivered again partition={} offset={}",
-                        id,
-                        block.offset()));
+            .ifPresent(block ->
+                log.warn(
+                    "Skipped the damaged part of a log. Messages in it are lost, and those whose acks were in it are delivered again partition={} offset={}",
+                    id,
+                    block.offset()));
       } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
         failure = e;
       }

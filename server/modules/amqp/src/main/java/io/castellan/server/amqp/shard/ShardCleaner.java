@@ -295,16 +295,15 @@ final class ShardCleaner {
           renumbered.forEach(other -> keep.enqueue(other, stored));
         });
     Block.Writer writer = committer.writer();
-    live.forEach(
-        (location, targets) -> {
-          if (writer.isFull()) {
-            seal.run();
-          }
-          hasCopied = true;
-          long copy = writer.nextLocation();
-          writer.enqueue(List.copyOf(targets), Block.message(bytes, location));
-          targets.forEach(target -> store.move(target.queue(), target.entry(), copy));
-        });
+    live.forEach((location, targets) -> {
+      if (writer.isFull()) {
+        seal.run();
+      }
+      hasCopied = true;
+      long copy = writer.nextLocation();
+      writer.enqueue(List.copyOf(targets), Block.message(bytes, location));
+      targets.forEach(target -> store.move(target.queue(), target.entry(), copy));
+    });
     copiedOffset = block.offset() + 1;
   }
 }

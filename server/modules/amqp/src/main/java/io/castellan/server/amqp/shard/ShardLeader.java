@@ -127,11 +127,10 @@ final class ShardLeader implements QueueState.Owner {
     for (long queue : store.queues()) {
       Backlog backlog = store.backlog(queue);
       if (restarted) {
-        backlog.forEachTransient(
-            message -> {
-              backlog.remove(message);
-              removed(queue, message);
-            });
+        backlog.forEachTransient(message -> {
+          backlog.remove(message);
+          removed(queue, message);
+        });
       }
     }
     // The store may include blocks that an earlier leader left uncommitted. Every response waits
@@ -142,15 +141,14 @@ final class ShardLeader implements QueueState.Owner {
     host.definitions()
         .all(Queue.class)
         .filter(queue -> queue.shard().equals(id))
-        .forEach(
-            queue -> {
-              QueueState state = open(queue);
-              if (!restarted && store.backlog(queue.id()).anyDelivered()) {
-                state.pause(nowMs());
-                state.awaitClaims(nowMs() + QueueState.MAX_CLAIM_MS);
-                unclaimed.add(state);
-              }
-            });
+        .forEach(queue -> {
+          QueueState state = open(queue);
+          if (!restarted && store.backlog(queue.id()).anyDelivered()) {
+            state.pause(nowMs());
+            state.awaitClaims(nowMs() + QueueState.MAX_CLAIM_MS);
+            unclaimed.add(state);
+          }
+        });
     orphans.check();
     if (!unclaimed.isEmpty()) {
       host.sessions(id)

@@ -29,18 +29,17 @@ public record ShardReport(ShardId shard, List<Total> totals, List<Changed> chang
   /** Reports queues whose changes nobody tracks, all of which therefore count as changed. */
   public static List<ShardReport> of(Definitions definitions, Map<Long, QueueStats> queues) {
     Map<ShardId, ShardReport> reports = new HashMap<>();
-    queues.forEach(
-        (id, stats) -> {
-          Queue queue = definitions.queue(id);
-          if (queue != null && queue.type() != QueueType.DELAY) {
-            ShardReport report =
-                reports.computeIfAbsent(
-                    queue.shard(),
-                    shard -> new ShardReport(shard, new ArrayList<>(), new ArrayList<>()));
-            report.totals.add(new Total(queue.vhost(), 1, stats));
-            report.changed.add(new Changed(id, stats));
-          }
-        });
+    queues.forEach((id, stats) -> {
+      Queue queue = definitions.queue(id);
+      if (queue != null && queue.type() != QueueType.DELAY) {
+        ShardReport report =
+            reports.computeIfAbsent(
+                queue.shard(),
+                shard -> new ShardReport(shard, new ArrayList<>(), new ArrayList<>()));
+        report.totals.add(new Total(queue.vhost(), 1, stats));
+        report.changed.add(new Changed(id, stats));
+      }
+    });
     return List.copyOf(reports.values());
   }
 }

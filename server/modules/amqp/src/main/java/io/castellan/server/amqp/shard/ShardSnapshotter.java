@@ -133,15 +133,14 @@ final class ShardSnapshotter {
     Saved taken = new Saved(store);
     awaitsCommit = true;
     // Invariant: the file has only committed blocks, because a loaded store cannot undo any.
-    afterCommit.execute(
-        () -> {
-          awaitsCommit = false;
-          saved = taken;
-          lastUse =
-              lastUse
-                  .thenApplyAsync(unused -> write(taken, snapshot), file.writer())
-                  .exceptionally(this::onWriteFailure);
-        });
+    afterCommit.execute(() -> {
+      awaitsCommit = false;
+      saved = taken;
+      lastUse =
+          lastUse
+              .thenApplyAsync(unused -> write(taken, snapshot), file.writer())
+              .exceptionally(this::onWriteFailure);
+    });
   }
 
   private boolean write(Saved taken, ShardSnapshot snapshot) {

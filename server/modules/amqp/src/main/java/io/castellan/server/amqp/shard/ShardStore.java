@@ -88,12 +88,11 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
    */
   ShardSnapshot snapshot() {
     Map<Long, Iterable<Entry>> messages = new HashMap<>();
-    backlogs.forEach(
-        (queue, backlog) -> {
-          if (backlog.count() > 0 || names.containsKey(queue)) {
-            messages.put(queue, backlog.snapshot());
-          }
-        });
+    backlogs.forEach((queue, backlog) -> {
+      if (backlog.count() > 0 || names.containsKey(queue)) {
+        messages.put(queue, backlog.snapshot());
+      }
+    });
     ShardSnapshot.Tables tables =
         new ShardSnapshot.Tables(
             regions.values().stream().map(LogRegion::snapshot).toList(),
@@ -185,13 +184,12 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   void onBlock(RecordLog.Entry block, int epoch) {
     int bytes = requireNonNull(block.value()).length + 70; // With the header of its batch.
     int epochBefore = lastEpoch;
-    undo(
-        () -> {
-          logBytes -= bytes;
-          open.bytes -= bytes;
-          open.endOffset--;
-          lastEpoch = epochBefore;
-        });
+    undo(() -> {
+      logBytes -= bytes;
+      open.bytes -= bytes;
+      open.endOffset--;
+      lastEpoch = epochBefore;
+    });
     appendedBytes += bytes;
     logBytes += bytes;
     open.bytes += bytes;
@@ -229,14 +227,12 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   /** Returns the names of the queues that have messages before an offset. Visits every message. */
   List<QueueName> queuesBefore(long offset) {
     Set<Long> found = new HashSet<>();
-    backlogs.forEach(
-        (queue, backlog) ->
-            backlog.forEach(
-                entry -> {
-                  if (Block.offset(entry.location()) < offset) {
-                    found.add(queue);
-                  }
-                }));
+    backlogs.forEach((queue, backlog) ->
+        backlog.forEach(entry -> {
+          if (Block.offset(entry.location()) < offset) {
+            found.add(queue);
+          }
+        }));
     return found.stream().map(this::name).filter(Objects::nonNull).toList();
   }
 
@@ -260,11 +256,10 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
     Entry added = backlog(queue).add(entry);
     hold(added.location(), added.size(), added.location() == lastLocation);
     allDelivered = false;
-    undo(
-        () -> {
-          backlog(queue).remove(added);
-          release(added.location(), added.size());
-        });
+    undo(() -> {
+      backlog(queue).remove(added);
+      release(added.location(), added.size());
+    });
     return added;
   }
 
@@ -272,12 +267,11 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
     boolean shared = release(entry.location(), entry.size());
     hold(location, entry.size(), location == lastLocation);
     backlog(queue).setLocation(entry.id(), location);
-    undo(
-        () -> {
-          release(location, entry.size());
-          hold(entry.location(), entry.size(), shared);
-          backlog(queue).setLocation(entry.id(), entry.location());
-        });
+    undo(() -> {
+      release(location, entry.size());
+      hold(entry.location(), entry.size(), shared);
+      backlog(queue).setLocation(entry.id(), entry.location());
+    });
   }
 
   @Override
@@ -296,11 +290,10 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
    */
   void onRemoved(long queue, Entry entry) {
     boolean shared = release(entry.location(), entry.size());
-    undo(
-        () -> {
-          backlog(queue).add(entry);
-          hold(entry.location(), entry.size(), shared);
-        });
+    undo(() -> {
+      backlog(queue).add(entry);
+      hold(entry.location(), entry.size(), shared);
+    });
   }
 
   private void hold(long location, int size, boolean shared) {
@@ -492,12 +485,11 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
     forget(newQueue);
     backlogs.put(newQueue, backlog(queue));
     backlogs.remove(queue);
-    undo(
-        () -> {
-          forget(queue);
-          backlogs.put(queue, backlog(newQueue));
-          backlogs.remove(newQueue);
-        });
+    undo(() -> {
+      forget(queue);
+      backlogs.put(queue, backlog(newQueue));
+      backlogs.remove(newQueue);
+    });
     set(names, newQueue, set(names, queue, null));
     set(ends, newQueue, set(ends, queue, null));
   }
@@ -557,14 +549,12 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
       undo(() -> startOffset = before);
       startOffset = offset;
       if (trim() < offset && oldest().liveBytes > 0) {
-        backlogs.forEach(
-            (queue, backlog) ->
-                backlog.forEach(
-                    entry -> {
-                      if (Block.offset(entry.location()) < offset) {
-                        removed(queue, entry.id());
-                      }
-                    }));
+        backlogs.forEach((queue, backlog) ->
+            backlog.forEach(entry -> {
+              if (Block.offset(entry.location()) < offset) {
+                removed(queue, entry.id());
+              }
+            }));
       }
       loggedBefore(names, offset).forEach(queue -> set(names, queue, null));
       loggedBefore(ends, offset).forEach(queue -> set(ends, queue, null));
@@ -579,11 +569,10 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
     while (oldest().liveBytes == 0 && isOldestClosed()) {
       LogRegion region = regions.pollFirstEntry().getValue();
       logBytes -= region.bytes;
-      undo(
-          () -> {
-            regions.put(region.firstOffset, region);
-            logBytes += region.bytes;
-          });
+      undo(() -> {
+        regions.put(region.firstOffset, region);
+        logBytes += region.bytes;
+      });
     }
     return oldest().firstOffset;
   }

@@ -143,15 +143,14 @@ public final class Shards implements AutoCloseable {
                 .readBody(request)
                 .thenApply(
                     found -> found.stream().map(each -> each.forLevel(link.level())).toList())
-                .whenComplete(
-                    (message, failure) -> {
-                      if (failure == null) {
-                        response.complete(new ShardApi.BodyResponse(message, false));
-                      } else {
-                        response.completeExceptionally(failure);
-                      }
-                      link.flushed().thenRun(lease::close);
-                    }));
+                .whenComplete((message, failure) -> {
+                  if (failure == null) {
+                    response.complete(new ShardApi.BodyResponse(message, false));
+                  } else {
+                    response.completeExceptionally(failure);
+                  }
+                  link.flushed().thenRun(lease::close);
+                }));
     return response;
   }
 
@@ -234,13 +233,12 @@ public final class Shards implements AutoCloseable {
   /** Returns which shards this node is still loading, as a health check's reason, or null. */
   public @Nullable String reasonLoading(boolean withFollowers) {
     List<String> loading = new ArrayList<>();
-    shards.forEach(
-        (id, shard) -> {
-          boolean elected = leader(cluster, id) == self.brokerId();
-          if ((elected || withFollowers) && shard.isLoading(elected)) {
-            loading.add(id.toString());
-          }
-        });
+    shards.forEach((id, shard) -> {
+      boolean elected = leader(cluster, id) == self.brokerId();
+      if ((elected || withFollowers) && shard.isLoading(elected)) {
+        loading.add(id.toString());
+      }
+    });
     loading.sort(null);
     return loading.isEmpty()
         ? null
@@ -286,10 +284,9 @@ public final class Shards implements AutoCloseable {
   private CompletableFuture<Void> onAll(Function<Shard, CompletableFuture<Void>> action) {
     return CompletableFuture.allOf(
         shards.values().stream()
-            .map(
-                shard ->
-                    CompletableFuture.supplyAsync(() -> action.apply(shard), shard.lane)
-                        .thenCompose(done -> done))
+            .map(shard ->
+                CompletableFuture.supplyAsync(() -> action.apply(shard), shard.lane)
+                    .thenCompose(done -> done))
             .toArray(CompletableFuture<?>[]::new));
   }
 

@@ -99,10 +99,9 @@ final class ShovelIntake {
     noAck = shovel.ackMode() == ShovelConfig.AckMode.NO_ACK && remaining == ShovelConfig.NEVER;
     boolean temporary =
         source.side().declarations().stream()
-            .anyMatch(
-                method ->
-                    method instanceof QueueMethod.Declare queue
-                        && (queue.exclusive() || queue.autoDelete() || queue.queue().isEmpty()));
+            .anyMatch(method ->
+                method instanceof QueueMethod.Declare queue
+                    && (queue.exclusive() || queue.autoDelete() || queue.queue().isEmpty()));
     redelivers = !temporary && !noAck && !position.isStream();
   }
 

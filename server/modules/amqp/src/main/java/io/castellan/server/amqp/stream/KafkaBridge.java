@@ -175,13 +175,12 @@ public final class KafkaBridge implements TopicBridge {
     void soon(long hurryMs) {
       worker
           .loop()
-          .execute(
-              () -> {
-                hurryUntilMs = Math.max(hurryUntilMs, broker.clock().monotonicMs() + hurryMs);
-                if (timer == null || timer.getDelay(TimeUnit.MILLISECONDS) > DELETION_POLL_MS) {
-                  schedule(DELETION_POLL_MS);
-                }
-              });
+          .execute(() -> {
+            hurryUntilMs = Math.max(hurryUntilMs, broker.clock().monotonicMs() + hurryMs);
+            if (timer == null || timer.getDelay(TimeUnit.MILLISECONDS) > DELETION_POLL_MS) {
+              schedule(DELETION_POLL_MS);
+            }
+          });
     }
 
     private void schedule(long delayMs) {

@@ -114,24 +114,23 @@ final class LeaderConnections implements AutoCloseable {
       long deadlineMs,
       CompletableFuture<Long> result) {
     ask(new Lookup(topic, partition, timestamp))
-        .whenComplete(
-            (found, failure) -> {
-              ErrorCode error = failure == null ? found.error() : ErrorCode.LEADER_NOT_AVAILABLE;
-              if (error == ErrorCode.NONE) {
-                result.complete(found.offset());
-              } else if (error.isRetriable() && nowMs() < deadlineMs && !closed) {
-                worker
-                    .loop()
-                    .schedule(
-                        () -> lookUp(topic, partition, timestamp, deadlineMs, result),
-                        RETRY_MS,
-                        TimeUnit.MILLISECONDS);
-              } else {
-                result.completeExceptionally(
-                    new AmqpException(
-                        ReplyCode.INTERNAL_ERROR, "cannot read topic '" + topic + "': " + error));
-              }
-            });
+        .whenComplete((found, failure) -> {
+          ErrorCode error = failure == null ? found.error() : ErrorCode.LEADER_NOT_AVAILABLE;
+          if (error == ErrorCode.NONE) {
+            result.complete(found.offset());
+          } else if (error.isRetriable() && nowMs() < deadlineMs && !closed) {
+            worker
+                .loop()
+                .schedule(
+                    () -> lookUp(topic, partition, timestamp, deadlineMs, result),
+                    RETRY_MS,
+                    TimeUnit.MILLISECONDS);
+          } else {
+            result.completeExceptionally(
+                new AmqpException(
+                    ReplyCode.INTERNAL_ERROR, "cannot read topic '" + topic + "': " + error));
+          }
+        });
   }
 
   /**
@@ -150,13 +149,12 @@ final class LeaderConnections implements AutoCloseable {
   private void flush(Batch batch) {
     Map<Lookup, CompletableFuture<Found>> asked = requireNonNull(unsent.remove(batch));
     send(batch.leader, TopicCalls.listOffsets(List.copyOf(asked.keySet()), true, TIMEOUT_MS))
-        .thenAccept(
-            answers -> {
-              for (Found found : answers) {
-                Lookup lookup = new Lookup(found.topic(), found.partition(), batch.timestamp);
-                requireNonNull(asked.remove(lookup)).complete(found);
-              }
-            })
+        .thenAccept(answers -> {
+          for (Found found : answers) {
+            Lookup lookup = new Lookup(found.topic(), found.partition(), batch.timestamp);
+            requireNonNull(asked.remove(lookup)).complete(found);
+          }
+        })
         .whenComplete((unused, failure) -> asked.values().forEach(rest -> rest.cancel(false)));
   }
 

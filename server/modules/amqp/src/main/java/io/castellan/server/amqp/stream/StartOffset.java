@@ -67,13 +67,12 @@ record StartOffset(Kind kind, long value) {
     Map<Integer, Long> offsets = new HashMap<>();
     requireNonNullElse(table, FieldTable.EMPTY)
         .entries()
-        .forEach(
-            (partition, value) -> {
-              Long offset = value.asLong();
-              if (partition.matches("[0-9]{1,9}") && offset != null && offset >= 0) {
-                offsets.put(Integer.valueOf(partition), offset);
-              }
-            });
+        .forEach((partition, value) -> {
+          Long offset = value.asLong();
+          if (partition.matches("[0-9]{1,9}") && offset != null && offset >= 0) {
+            offsets.put(Integer.valueOf(partition), offset);
+          }
+        });
     if (table == null || offsets.size() < table.entries().size()) {
       throw new AmqpException(
           ReplyCode.PRECONDITION_FAILED,
@@ -93,12 +92,10 @@ record StartOffset(Kind kind, long value) {
     // The ends come first, so that a record that arrives during a search is not skipped.
     return leaders
         .offsets(topic, partitions, TopicCalls.LATEST)
-        .thenCompose(
-            ends ->
-                search(leaders, topic, ends)
-                    .thenApply(
-                        found ->
-                            map(ends, i -> Math.min(given.getOrDefault(i, found[i]), ends[i]))));
+        .thenCompose(ends ->
+            search(leaders, topic, ends)
+                .thenApply(
+                    found -> map(ends, i -> Math.min(given.getOrDefault(i, found[i]), ends[i]))));
   }
 
   private CompletableFuture<long[]> search(LeaderConnections leaders, String topic, long[] ends) {

@@ -115,17 +115,16 @@ final class StreamClient implements QueueClient {
     BooleanSupplier permit = rights.permit(queue, link);
     return start
         .resolve(lookups, link.topic(), partitions, given)
-        .thenApply(
-            positions -> {
-              var source =
-                  new StreamConsumer.Source(
-                      queue, readAhead, sentinels, link.topic(), start, positions, permit);
-              StreamConsumer consumer =
-                  new StreamConsumer(worker, source, options, receiver, counts.local(queue.id()));
-              consumers.add(consumer);
-              consumer.wake();
-              return consumer;
-            });
+        .thenApply(positions -> {
+          var source =
+              new StreamConsumer.Source(
+                  queue, readAhead, sentinels, link.topic(), start, positions, permit);
+          StreamConsumer consumer =
+              new StreamConsumer(worker, source, options, receiver, counts.local(queue.id()));
+          consumers.add(consumer);
+          consumer.wake();
+          return consumer;
+        });
   }
 
   @Override
@@ -162,25 +161,24 @@ final class StreamClient implements QueueClient {
     CompletableFuture<Counts> consuming =
         isUse ? completedFuture(Counts.NONE) : counts.total(queue.id());
     return sum(link, partitions, TopicCalls.EARLIEST)
-        .thenCompose(
-            start ->
-                sum(link, partitions, TopicCalls.LATEST)
-                    .thenCombineAsync(
-                        consuming,
-                        (end, total) ->
-                            new QueueStats(
-                                end - start,
-                                total.unacked(),
-                                (int) total.consumers(),
-                                0,
-                                0,
-                                0,
-                                end,
-                                total.delivered(),
-                                0,
-                                total.acked(),
-                                0),
-                        worker.loop()));
+        .thenCompose(start ->
+            sum(link, partitions, TopicCalls.LATEST)
+                .thenCombineAsync(
+                    consuming,
+                    (end, total) ->
+                        new QueueStats(
+                            end - start,
+                            total.unacked(),
+                            (int) total.consumers(),
+                            0,
+                            0,
+                            0,
+                            end,
+                            total.delivered(),
+                            0,
+                            total.acked(),
+                            0),
+                    worker.loop()));
   }
 
   private CompletableFuture<Long> sum(TopicLink link, int partitions, long timestamp) {

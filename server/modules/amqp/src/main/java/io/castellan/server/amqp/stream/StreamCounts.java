@@ -63,14 +63,13 @@ final class StreamCounts {
   /** Returns the sum over the nodes that answer. It completes on any thread. */
   CompletableFuture<Counts> total(long queueId) {
     return broker.members().running().stream()
-        .map(
-            member ->
-                broker
-                    .peers()
-                    .link(member.brokerId())
-                    .call(COUNT, queueId)
-                    .exceptionally(failure -> Counts.NONE)
-                    .completeOnTimeout(Counts.NONE, TIMEOUT_MS, TimeUnit.MILLISECONDS))
+        .map(member ->
+            broker
+                .peers()
+                .link(member.brokerId())
+                .call(COUNT, queueId)
+                .exceptionally(failure -> Counts.NONE)
+                .completeOnTimeout(Counts.NONE, TIMEOUT_MS, TimeUnit.MILLISECONDS))
         .reduce(completedFuture(Counts.NONE), (sum, next) -> sum.thenCombine(next, Counts::plus));
   }
 }

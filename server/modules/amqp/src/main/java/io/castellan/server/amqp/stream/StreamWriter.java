@@ -124,17 +124,16 @@ final class StreamWriter {
       var request = new InitProducerId.Request(null, TIMEOUT_MS, -1, (short) -1);
       leaders
           .send(leaders.cluster.brokerId(), KafkaCall.of(request, InitProducerId.Response.class))
-          .whenComplete(
-              (response, failure) -> {
-                ErrorCode error = failure == null ? ErrorCode.forCode(response.errorCode()) : null;
-                if (error == ErrorCode.NONE) {
-                  producer = response;
-                  sequence = 0;
-                  next();
-                } else {
-                  retry(error, pending.size(), this::next);
-                }
-              });
+          .whenComplete((response, failure) -> {
+            ErrorCode error = failure == null ? ErrorCode.forCode(response.errorCode()) : null;
+            if (error == ErrorCode.NONE) {
+              producer = response;
+              sequence = 0;
+              next();
+            } else {
+              retry(error, pending.size(), this::next);
+            }
+          });
     } else {
       sendWithRoom(NEW_BATCH);
     }

@@ -72,14 +72,13 @@ final class TopicFeed implements AutoCloseable {
       worker
           .queues(queue)
           .stats(queue, false)
-          .whenComplete(
-              (stats, failure) -> {
-                if (failure == null && !closed && broker.blockedReason() == null) {
-                  publish(take(stats));
-                } else {
-                  finish(PAUSE_MS);
-                }
-              });
+          .whenComplete((stats, failure) -> {
+            if (failure == null && !closed && broker.blockedReason() == null) {
+              publish(take(stats));
+            } else {
+              finish(PAUSE_MS);
+            }
+          });
     } else if (!working) {
       advance();
       reader.pause();
@@ -132,26 +131,24 @@ final class TopicFeed implements AutoCloseable {
   private void publish(List<Message> sent) {
     boolean[] stored = new boolean[sent.size()];
     Confirm all =
-        new Confirm(
-            ok -> {
-              // Rejected messages go back first, in order, so that the offsets do not pass them.
-              for (int i = sent.size() - 1; i >= 0; i--) {
-                if (!stored[i]) {
-                  waiting.addFirst(sent.get(i));
-                }
-              }
-              advance();
-              finish(ok && !sent.isEmpty() ? 0 : PAUSE_MS);
-            });
+        new Confirm(ok -> {
+          // Rejected messages go back first, in order, so that the offsets do not pass them.
+          for (int i = sent.size() - 1; i >= 0; i--) {
+            if (!stored[i]) {
+              waiting.addFirst(sent.get(i));
+            }
+          }
+          advance();
+          finish(ok && !sent.isEmpty() ? 0 : PAUSE_MS);
+        });
     for (int i = 0; i < sent.size(); i++) {
       int index = i;
       all.expect();
       Confirm one =
-          new Confirm(
-              ok -> {
-                stored[index] = ok;
-                all.done(ok);
-              });
+          new Confirm(ok -> {
+            stored[index] = ok;
+            all.done(ok);
+          });
       worker.enqueue(List.of(queue), sent.get(i), one);
       one.done(true);
     }

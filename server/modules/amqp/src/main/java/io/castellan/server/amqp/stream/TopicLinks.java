@@ -109,23 +109,22 @@ final class TopicLinks {
     }
     return new Attempt(worker, access, queue, topic, offsets)
         .run()
-        .exceptionallyCompose(
-            failure -> {
-              Throwable cause = Failures.cause(failure);
-              CompletableFuture<Void> refusal =
-                  failedFuture(
-                      cause instanceof AmqpException
-                          ? cause
-                          : new AmqpException(
-                              ReplyCode.PRECONDITION_FAILED,
-                              "cannot declare " + queue + ": " + cause.getMessage()));
-              return definitions.topicLink(queue.id()) != null
-                  ? refusal
-                  : broker
-                      .catalog()
-                      .submit(new Change.DeleteQueue(queue.id(), true))
-                      .thenCompose(deleted -> refusal);
-            })
+        .exceptionallyCompose(failure -> {
+          Throwable cause = Failures.cause(failure);
+          CompletableFuture<Void> refusal =
+              failedFuture(
+                  cause instanceof AmqpException
+                      ? cause
+                      : new AmqpException(
+                          ReplyCode.PRECONDITION_FAILED,
+                          "cannot declare " + queue + ": " + cause.getMessage()));
+          return definitions.topicLink(queue.id()) != null
+              ? refusal
+              : broker
+                  .catalog()
+                  .submit(new Change.DeleteQueue(queue.id(), true))
+                  .thenCompose(deleted -> refusal);
+        })
         .whenCompleteAsync((unused, failure) -> {}, worker.loop());
   }
 
@@ -187,12 +186,11 @@ final class TopicLinks {
           && broker.clock().monotonicMs() - startMs < TIMEOUT_MS / 2
           && definitions
               .all(Queue.class)
-              .anyMatch(
-                  other ->
-                      other.type() == QueueType.STREAM
-                          && topic.equals(StreamTopicNames.explicit(other))
-                          && !other.vhost().equals(queue.vhost())
-                          && definitions.topicLink(other.id()) == null);
+              .anyMatch(other ->
+                  other.type() == QueueType.STREAM
+                      && topic.equals(StreamTopicNames.explicit(other))
+                      && !other.vhost().equals(queue.vhost())
+                      && definitions.topicLink(other.id()) == null);
     }
 
     /** Kafka frees a topic's name only once every replica's broker has deleted its log. */

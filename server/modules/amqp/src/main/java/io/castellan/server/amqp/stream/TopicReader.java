@@ -287,14 +287,13 @@ final class TopicReader implements AutoCloseable {
           complete ? broker.cluster().requestTimeoutMs() / 2 : (int) LeaderConnections.RETRY_MS;
       leaders
           .send(leader, call(partitions, waitMs))
-          .whenComplete(
-              (result, failure) -> {
-                if (isTooLarge(failure)) {
-                  fetchLarge(leader, partitions);
-                } else {
-                  onFetched(leader, result);
-                }
-              });
+          .whenComplete((result, failure) -> {
+            if (isTooLarge(failure)) {
+              fetchLarge(leader, partitions);
+            } else {
+              onFetched(leader, result);
+            }
+          });
     } else {
       fetchLarge(leader, partitions);
     }
@@ -307,25 +306,23 @@ final class TopicReader implements AutoCloseable {
     lease
         .granted()
         .thenComposeAsync(unused -> leased.send(leader, call(partitions, 0)), loop)
-        .whenComplete(
-            (result, failure) -> {
-              try {
-                stuck = isTooLarge(failure);
-                if (stuck) {
-                  endFetch(leader);
-                  wakeSleepers();
-                  partitions.forEach(partition -> stall(partition, TOO_LARGE));
-                  return;
-                } else if (result != null
-                    && result.stream().anyMatch(records -> records.sizeInBytes > FETCH_BYTES)) {
-                  large.add(leader);
-                }
-                onFetched(leader, result);
-              } finally {
-                loop.execute(
-                    lease::close); // After the task in which the consumer takes the records.
-              }
-            });
+        .whenComplete((result, failure) -> {
+          try {
+            stuck = isTooLarge(failure);
+            if (stuck) {
+              endFetch(leader);
+              wakeSleepers();
+              partitions.forEach(partition -> stall(partition, TOO_LARGE));
+              return;
+            } else if (result != null
+                && result.stream().anyMatch(records -> records.sizeInBytes > FETCH_BYTES)) {
+              large.add(leader);
+            }
+            onFetched(leader, result);
+          } finally {
+            loop.execute(lease::close); // After the task in which the consumer takes the records.
+          }
+        });
   }
 
   private static boolean isTooLarge(@Nullable Throwable failure) {

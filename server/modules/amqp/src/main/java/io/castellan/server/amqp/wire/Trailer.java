@@ -30,12 +30,11 @@ final class Trailer {
   }
 
   void write(ByteBuf out) {
-    fields.forEach(
-        (slot, content) ->
-            out.writeInt(slot.position)
-                .writeShort(slot.tag)
-                .writeInt(content.readableBytes())
-                .writeBytes(content));
+    fields.forEach((slot, content) ->
+        out.writeInt(slot.position)
+            .writeShort(slot.tag)
+            .writeInt(content.readableBytes())
+            .writeBytes(content));
   }
 
   /** Adds a field of the record at an index of the buffer, and returns room for its content. */

@@ -236,13 +236,12 @@ final class CatalogCluster implements AutoCloseable {
       var unused =
           catalog
               .submit(new Change.Join(self, List.of()))
-              .whenComplete(
-                  (changed, failure) -> {
-                    joined = failure == null;
-                    if (!joined) {
-                      join();
-                    }
-                  });
+              .whenComplete((changed, failure) -> {
+                joined = failure == null;
+                if (!joined) {
+                  join();
+                }
+              });
     }
 
     @SuppressWarnings("unchecked")

@@ -305,11 +305,10 @@ class CatalogLogTest {
     Map<Definition.Key, byte[]> stored =
         Map.of(vhost.key(), unknownTag, new Definition.Key("new", List.of()), new byte[1]);
     cluster.elect(1);
-    stored.forEach(
-        (key, value) -> {
-          long offset = cluster.endOffset++;
-          cluster.log.put(offset, new RecordLog.Entry(offset, KEYS.toBytes(key), value));
-        });
+    stored.forEach((key, value) -> {
+      long offset = cluster.endOffset++;
+      cluster.log.put(offset, new RecordLog.Entry(offset, KEYS.toBytes(key), value));
+    });
     cluster.pass(2);
     churn();
     assertTrue(cluster.startOffset > 0);

@@ -441,9 +441,8 @@ class CatalogSimulationTest {
 
     Set<String> on(Node holder) {
       return holder.definitions.all().stream()
-          .filter(
-              definition ->
-                  definition.vhost().equals(vhost) || definition.equals(Vhost.named(vhost)))
+          .filter(definition ->
+              definition.vhost().equals(vhost) || definition.equals(Vhost.named(vhost)))
           .map(Tenant::name)
           .filter(name -> !name.isEmpty() && !name.startsWith("amq."))
           .collect(Collectors.toCollection(TreeSet::new));

@@ -324,12 +324,11 @@ class CatalogTest {
   @Test
   void unknownRecordsAreSkippedAndKept() throws Exception {
     byte[] key = KEYS.toBytes(new Definition.Key("shovel", List.of("/", "s")));
-    restart(
-        () -> {
-          log.add(key, new RecordCodec<>(String.class).toBytes("Shovel"));
-          log.add(UNREADABLE, null);
-          log.add(KEYS.toBytes(Vhost.named("later").key()), VALUES.toBytes(Vhost.named("later")));
-        });
+    restart(() -> {
+      log.add(key, new RecordCodec<>(String.class).toBytes("Shovel"));
+      log.add(UNREADABLE, null);
+      log.add(KEYS.toBytes(Vhost.named("later").key()), VALUES.toBytes(Vhost.named("later")));
+    });
     assertNotNull(on(0).vhost("later"));
     cluster.connect(0).close();
     assertEquals(
@@ -341,13 +340,12 @@ class CatalogTest {
     submit(0, new Change.Put(new User("u", "", "", List.of()))).get();
     submit(0, new Change.Put(new Permission("/", "u", ".*", ".*", ".*"))).get();
     submit(0, new Change.Delete(User.key("guest"))).get();
-    restart(
-        () ->
-            Stream.of(
-                    Permission.key("/", "u"),
-                    TopicPermission.key("/", "u", "amq.topic"),
-                    Parameter.key("", "", Parameter.CLUSTER_ID))
-                .forEach(key -> log.add(KEYS.toBytes(key), UNREADABLE)));
+    restart(() ->
+        Stream.of(
+                Permission.key("/", "u"),
+                TopicPermission.key("/", "u", "amq.topic"),
+                Parameter.key("", "", Parameter.CLUSTER_ID))
+            .forEach(key -> log.add(KEYS.toBytes(key), UNREADABLE)));
 
     VhostAccess access = new VhostAccess(on(0), "/", "u", InetAddress.getLoopbackAddress());
     Exchange topic = requireNonNull(on(0).exchange("/", "amq.topic"));

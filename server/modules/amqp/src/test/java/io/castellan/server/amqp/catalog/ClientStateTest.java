@@ -234,9 +234,8 @@ class ClientStateTest {
     confirm(retain(0, 1));
     confirm(retain(1, 1));
     confirm(retain(1, 5000));
-    cluster.log.replaceAll(
-        (offset, entry) ->
-            entry.bulky() ? new RecordLog.Entry(offset, entry.key(), new byte[1]) : entry);
+    cluster.log.replaceAll((offset, entry) ->
+        entry.bulky() ? new RecordLog.Entry(offset, entry.key(), new byte[1]) : entry);
     cluster.elect(1);
     cluster.pass(2);
     assertEquals(Set.of("t0"), retainedOn(2).keySet());

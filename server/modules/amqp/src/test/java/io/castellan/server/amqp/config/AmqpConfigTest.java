@@ -91,9 +91,9 @@ class AmqpConfigTest {
     write(
         "advanced.config",
         """
-      [{rabbit, [{quorum_relaxed_checks_on_redeclaration, true},
-                 {message_interceptors, [{rabbit_msg_interceptor_timestamp, #{incoming => true, overwrite => true}}]}]}].
-      """);
+        [{rabbit, [{quorum_relaxed_checks_on_redeclaration, true},
+                   {message_interceptors, [{rabbit_msg_interceptor_timestamp, #{incoming => true, overwrite => true}}]}]}].
+        """);
     AmqpConfig config = AmqpConfig.load(variables);
     assertTrue(config.relaxedRedeclaration());
     assertEquals(true, config.overwritesTimestamp());
@@ -127,14 +127,14 @@ class AmqpConfigTest {
       quoteCharacter = '`',
       textBlock =
           """
-      secret # a comment        | secret
-      'a#b c' # it's quoted     | a#b c
-      it's                      | it's
-      a=b                       | a=b
-      "kept"                    | "kept"
-      $(PASSWORD)-$(heartbeat)  | $x#-7
-      $(<ROOT/etc/rabbitmq/pw)  | from a file
-      """)
+          secret # a comment        | secret
+          'a#b c' # it's quoted     | a#b c
+          it's                      | it's
+          a=b                       | a=b
+          "kept"                    | "kept"
+          $(PASSWORD)-$(heartbeat)  | $x#-7
+          $(<ROOT/etc/rabbitmq/pw)  | from a file
+          """)
   void valuesAreReadAsRabbitMqReadsThem(String written, String expected) throws IOException {
     variables.put("PASSWORD", "$x#");
     write("pw", "from a file\n");
@@ -172,30 +172,30 @@ class AmqpConfigTest {
       delimiter = '|',
       textBlock =
           """
-      hearbeat = 5                                   | line 2: hearbeat is an unknown key. Did you mean heartbeat?
-      management.tcp.prot = 1                        | Did you mean management.tcp.port?
-      heartbeat = 5s                                 | line 2: heartbeat is 5s, but must be a whole number from 0 to 65535
-      heartbeat =                                    | line 2: heartbeat has no value
-      heartbeat 5                                    | line 2 is not a setting
-      [{rabbit, [{a, b}]}].                          | line 2 looks like Erlang terms
-      frame_max = 4096                               | at least 8192
-      vm_memory_high_watermark.relative = 0,6        | from 0 to 1
-      disk_free_limit.absolute = 99999999999PB       | such as 50MB
-      listeners.tcp.1 = 65536                        | a port from 0 to 65535
-      listeners.ssl.default = 5671                   | needs ssl_options.certfile
-      default_user = $(UNSET)                        | refers to $(UNSET)
-      default_user = $(default_user)                 | refers to itself
-      default_pass = encrypted:abc                   | is encrypted
-      default_permissions.read = (                   | a regular expression
-      include rabbitmq.conf                          | includes itself
-      load_definitions = /no/such.json               | /no/such.json
-      auth_backends.1.authn = ldap                   | is ldap, which is not supported
-      http_dispatch.auth_backends.1 = http           | is http, which is not supported
-          ssl_options.psk_identity = a                   | other credentials
-          credential_validator.min_length = 30           | weak passwords would be accepted
-      management.disable_basic_auth = true           | more open than configured
-      cluster_formation.peer_discovery_backend = aws | a cluster of its own
-      """)
+          hearbeat = 5                                   | line 2: hearbeat is an unknown key. Did you mean heartbeat?
+          management.tcp.prot = 1                        | Did you mean management.tcp.port?
+          heartbeat = 5s                                 | line 2: heartbeat is 5s, but must be a whole number from 0 to 65535
+          heartbeat =                                    | line 2: heartbeat has no value
+          heartbeat 5                                    | line 2 is not a setting
+          [{rabbit, [{a, b}]}].                          | line 2 looks like Erlang terms
+          frame_max = 4096                               | at least 8192
+          vm_memory_high_watermark.relative = 0,6        | from 0 to 1
+          disk_free_limit.absolute = 99999999999PB       | such as 50MB
+          listeners.tcp.1 = 65536                        | a port from 0 to 65535
+          listeners.ssl.default = 5671                   | needs ssl_options.certfile
+          default_user = $(UNSET)                        | refers to $(UNSET)
+          default_user = $(default_user)                 | refers to itself
+          default_pass = encrypted:abc                   | is encrypted
+          default_permissions.read = (                   | a regular expression
+          include rabbitmq.conf                          | includes itself
+          load_definitions = /no/such.json               | /no/such.json
+          auth_backends.1.authn = ldap                   | is ldap, which is not supported
+          http_dispatch.auth_backends.1 = http           | is http, which is not supported
+              ssl_options.psk_identity = a                   | other credentials
+              credential_validator.min_length = 30           | weak passwords would be accepted
+          management.disable_basic_auth = true           | more open than configured
+          cluster_formation.peer_discovery_backend = aws | a cluster of its own
+          """)
   void errorsNameTheFileAndTheCause(String line, String expected) throws IOException {
     Path file = write("rabbitmq.conf", "# first\n" + line);
 
@@ -231,13 +231,13 @@ class AmqpConfigTest {
       delimiter = '|',
       textBlock =
           """
-      advanced.config   | [{rabbit,[{auth_backends,[x]}]}]. | is x, which is not supported
-      rabbitmq.config   | [{rabbit,[{ssl_listeners,[1]}]}]. | needs ssl_options.certfile
-      enabled_plugins   | [rabbitmq_trust_store].           | which certificates are trusted
-      enabled_plugins   | rabbitmq_management               | one list of names
-      enabled_plugins/x | x                                 | is a directory
-      rabbitmq-env.conf | NODENAME=$(cat name)              | line 1 needs a shell
-      """)
+          advanced.config   | [{rabbit,[{auth_backends,[x]}]}]. | is x, which is not supported
+          rabbitmq.config   | [{rabbit,[{ssl_listeners,[1]}]}]. | needs ssl_options.certfile
+          enabled_plugins   | [rabbitmq_trust_store].           | which certificates are trusted
+          enabled_plugins   | rabbitmq_management               | one list of names
+          enabled_plugins/x | x                                 | is a directory
+          rabbitmq-env.conf | NODENAME=$(cat name)              | line 1 needs a shell
+          """)
   void otherFilesAreRefusedIfIgnoringThemIsUnsafe(String file, String text, String expected)
       throws IOException {
     write(file, text);
@@ -366,21 +366,21 @@ class AmqpConfigTest {
       delimiter = '|',
       textBlock =
           """
-      rabbit                | auth_backends, [{internal, ldap}]          | is ldap
-      rabbit                | auth_mechanisms, []                        | is empty
-      rabbit                | loopback_users, <<"app">>                  | must be a list
-      rabbit                | default_pass, {encrypted, <<"x">>}         | is encrypted
-      rabbit                | default_pass, [<<"x">>]                    | a part of default_pass
-      rabbit                | ssl_options, [{verify_fun, {m, f}}]        | verify_fun
-      rabbit                | tcp_listen_options, [{ip, {127,0,0,1}}]    | other interfaces
-      rabbit                | credential_validator, [{min_length, 9}]    | weak passwords
-      rabbit                | definitions, "a.json"                      | must be a list
-      rabbit                | heartbeat, often                           | a whole number
-      rabbitmq_management   | disable_basic_auth, true                   | more open
-      rabbitmq_management   | ssl_config, [{sni_fun, fun m:f/1}]         | sni_fun
-      rabbitmq_prometheus   | authentication, [{enabled, true}]          | more open
-      rabbitmq_web_dispatch | auth_backends, [http]                      | is http
-      """)
+          rabbit                | auth_backends, [{internal, ldap}]          | is ldap
+          rabbit                | auth_mechanisms, []                        | is empty
+          rabbit                | loopback_users, <<"app">>                  | must be a list
+          rabbit                | default_pass, {encrypted, <<"x">>}         | is encrypted
+          rabbit                | default_pass, [<<"x">>]                    | a part of default_pass
+          rabbit                | ssl_options, [{verify_fun, {m, f}}]        | verify_fun
+          rabbit                | tcp_listen_options, [{ip, {127,0,0,1}}]    | other interfaces
+          rabbit                | credential_validator, [{min_length, 9}]    | weak passwords
+          rabbit                | definitions, "a.json"                      | must be a list
+          rabbit                | heartbeat, often                           | a whole number
+          rabbitmq_management   | disable_basic_auth, true                   | more open
+          rabbitmq_management   | ssl_config, [{sni_fun, fun m:f/1}]         | sni_fun
+          rabbitmq_prometheus   | authentication, [{enabled, true}]          | more open
+          rabbitmq_web_dispatch | auth_backends, [http]                      | is http
+          """)
   void erlangParametersThatCannotBeObeyedAreRefused(
       String application, String parameter, String expected) throws IOException {
     Path file = write("advanced.config", "[{" + application + ",\n[{" + parameter + "}]}].");
@@ -477,18 +477,18 @@ class AmqpConfigTest {
     AmqpConfig config =
         load(
             """
-        listeners.tcp.a = 127.0.0.1:1
-        listeners.tcp.b = ::1:2
-        listeners.ssl.default = 3
-        ssl_options.certfile = PEM
-        ssl_options.cacertfile = PEM
-        ssl_options.verify = verify_peer
-        ssl_options.fail_if_no_peer_cert = false
-        ssl_options.versions.1 = tlsv1.2
-        ssl_options.ciphers.1 = ECDHE-RSA-AES256-GCM-SHA384
-        management.ssl.port = 4
-        management.ssl.certfile = PEM
-        """
+            listeners.tcp.a = 127.0.0.1:1
+            listeners.tcp.b = ::1:2
+            listeners.ssl.default = 3
+            ssl_options.certfile = PEM
+            ssl_options.cacertfile = PEM
+            ssl_options.verify = verify_peer
+            ssl_options.fail_if_no_peer_cert = false
+            ssl_options.versions.1 = tlsv1.2
+            ssl_options.ciphers.1 = ECDHE-RSA-AES256-GCM-SHA384
+            management.ssl.port = 4
+            management.ssl.certfile = PEM
+            """
                 .replace("PEM", pem.toString()));
 
     assertEquals(List.of("127.0.0.1:1", "0:0:0:0:0:0:0:1:2", "*:3"), addresses(config.listeners()));

@@ -19,14 +19,14 @@ class ErlangParserTest {
       quoteCharacter = '`',
       textBlock =
           """
-      [a@b, 'tlsv1.2', fun m:f/1] % c     | [a@b, tlsv1.2, fun m:f/1]
-      {1_000, -2, 16#ff, 0.5e1, $a}       | [1000, -2, 255, 0.5e1, 97]
-      "50%" " \\"\\\\\\x41\\101\\x{e9}"   | 50% "\\AAé
-      [<<>>, << "é"/utf8, 33 >>, ~"s"]    | [, é!, s]
-      <<16#4142:16, 16#4344:16/little>>   | ABDC
-      <<16#4141:16/unsigned-native>>      | AA
-      [#{a => [], b => {}}]               | [[[a, []], [b, []]]]
-      """)
+          [a@b, 'tlsv1.2', fun m:f/1] % c     | [a@b, tlsv1.2, fun m:f/1]
+          {1_000, -2, 16#ff, 0.5e1, $a}       | [1000, -2, 255, 0.5e1, 97]
+          "50%" " \\"\\\\\\x41\\101\\x{e9}"   | 50% "\\AAé
+          [<<>>, << "é"/utf8, 33 >>, ~"s"]    | [, é!, s]
+          <<16#4142:16, 16#4344:16/little>>   | ABDC
+          <<16#4141:16/unsigned-native>>      | AA
+          [#{a => [], b => {}}]               | [[[a, []], [b, []]]]
+          """)
   void readsLiterals(String text, String expected) {
     assertEquals(expected, show(ErlangParser.parse(text, "")));
   }
@@ -38,18 +38,18 @@ class ErlangParserTest {
       quoteCharacter = '`',
       textBlock =
           """
-      [;a,;% b;].        | 2: remove the comma before ]
-      [;{a, 1};{b, 2}].  | 3: expected a comma, or ] for the bracket of line 1, but found {
-      [;{a, [1];].       | 3: expected a comma, or } for the bracket of line 2, but found ]
-      [a;]               | 2: expected the final period, but found the end
-      [].;[].            | 2: expected nothing after the first term, but found [
-      [;"a,;"b"].        | 2: the quote " is not closed
-      [;# note;a].       | 2: expected a value, but found #. Comments start with %
-      [Secret].          | 1: expected a value, but found a word. Text needs quotes
-      [“a”].             | 1: expected a value, but found a typographic quote
-      [99#1].            | 1: this is not a number in base 99
-      heartbeat = 1      | 1: Erlang terms must start with [. Lines of key = value belong in rabbitmq.conf
-      """)
+          [;a,;% b;].        | 2: remove the comma before ]
+          [;{a, 1};{b, 2}].  | 3: expected a comma, or ] for the bracket of line 1, but found {
+          [;{a, [1];].       | 3: expected a comma, or } for the bracket of line 2, but found ]
+          [a;]               | 2: expected the final period, but found the end
+          [].;[].            | 2: expected nothing after the first term, but found [
+          [;"a,;"b"].        | 2: the quote " is not closed
+          [;# note;a].       | 2: expected a value, but found #. Comments start with %
+          [Secret].          | 1: expected a value, but found a word. Text needs quotes
+          [“a”].             | 1: expected a value, but found a typographic quote
+          [99#1].            | 1: this is not a number in base 99
+          heartbeat = 1      | 1: Erlang terms must start with [. Lines of key = value belong in rabbitmq.conf
+          """)
   void errorsHaveTheLineAndTheCause(String text, String expected, @TempDir Path directory)
       throws IOException {
     Path file = Files.writeString(directory.resolve("a.config"), text.replace(";", "\r\n"));

@@ -97,20 +97,18 @@ class QueueCountsTest {
             "x-overflow",
             "reject-publish"));
     publish("stuck", 5);
-    Await.eventually(
-        () -> {
-          for (String path : List.of("queues", "queues/%2F/stuck")) {
-            assertEquals(
-                List.of(5L, 0L, 5L), get(path, "messages", "messages_ready", "messages_dlx"));
-            assertEquals(
-                List.of(50L, 0L, 50L),
-                get(path, "message_bytes", "message_bytes_unacknowledged", "message_bytes_dlx"));
-          }
-          assertEquals(List.of(5L), get("overview", "messages"));
-          assertEquals(List.of(5L), get("vhosts", "messages"));
-          assertEquals(5, metric("rabbitmq_queue_messages"));
-          assertEquals(1, metric("rabbitmq_queues"));
-        });
+    Await.eventually(() -> {
+      for (String path : List.of("queues", "queues/%2F/stuck")) {
+        assertEquals(List.of(5L, 0L, 5L), get(path, "messages", "messages_ready", "messages_dlx"));
+        assertEquals(
+            List.of(50L, 0L, 50L),
+            get(path, "message_bytes", "message_bytes_unacknowledged", "message_bytes_dlx"));
+      }
+      assertEquals(List.of(5L), get("overview", "messages"));
+      assertEquals(List.of(5L), get("vhosts", "messages"));
+      assertEquals(5, metric("rabbitmq_queue_messages"));
+      assertEquals(1, metric("rabbitmq_queues"));
+    });
 
     channel.queueDelete("stuck");
     Await.eventually(() -> assertEquals(0, metric("rabbitmq_queue_messages")));

@@ -28,11 +28,9 @@ class BodyReaderTest {
     List<Integer> got = new ArrayList<>();
     List<BodyReader.Read> reads =
         wanted.stream()
-            .map(
-                i ->
-                    new BodyReader.Read(
-                        locations.get(i),
-                        message -> got.add(Integer.valueOf(message.routingKey()))))
+            .map(i ->
+                new BodyReader.Read(
+                    locations.get(i), message -> got.add(Integer.valueOf(message.routingKey()))))
             .toList();
 
     new BodyReader(log, Runnable::run).read(reads, 500).join();

@@ -262,10 +262,9 @@ class ConservationSimulationTest {
         // Under a new leader whose clock is behind, a TTL may start again, as x-expires does.
         boolean mayBeLate = moved && (deletedMs != NONE || rules.ttlMs > rules.expiresMs);
         long endMs = Math.min(deletedMs, usedMs + rules.expiresMs) - (mayBeLate ? setBackMs : 0);
-        gone.removeIf(
-            number ->
-                !rejected.contains(number)
-                    && requireNonNull(storedMs.get(number)) + rules.ttlMs > endMs);
+        gone.removeIf(number ->
+            !rejected.contains(number)
+                && requireNonNull(storedMs.get(number)) + rules.ttlMs > endMs);
       }
       assertEquals(Set.of(), gone, () -> "lost from queue " + id + " with " + rules);
     }
@@ -569,14 +568,13 @@ class ConservationSimulationTest {
                 .deadLetter(
                     deadLetter.message(), deadLetter.from().name(), "", target.name(), wallMs);
         enqueue(model(target), message)
-            .thenAccept(
-                status -> {
-                  if (status == Status.OK) {
-                    from.left.add(number);
-                  }
-                  whenDone.accept(
-                      status == Status.OK ? Forwarding.Result.STORED : Forwarding.Result.REFUSED);
-                });
+            .thenAccept(status -> {
+              if (status == Status.OK) {
+                from.left.add(number);
+              }
+              whenDone.accept(
+                  status == Status.OK ? Forwarding.Result.STORED : Forwarding.Result.REFUSED);
+            });
       }
     }
 

@@ -606,17 +606,16 @@ class ShardSimulationTest {
       assertEquals(5, stats.size());
       stats
           .values()
-          .forEach(
-              queue ->
-                  assertEquals(
-                      List.of(0L, 0L, 0L, 0L, 0L, 0L),
-                      List.of(
-                          queue.ready(),
-                          queue.unacked(),
-                          queue.dead(),
-                          queue.readyBytes(),
-                          queue.unackedBytes(),
-                          queue.deadBytes())));
+          .forEach(queue ->
+              assertEquals(
+                  List.of(0L, 0L, 0L, 0L, 0L, 0L),
+                  List.of(
+                      queue.ready(),
+                      queue.unacked(),
+                      queue.dead(),
+                      queue.readyBytes(),
+                      queue.unackedBytes(),
+                      queue.deadBytes())));
     }
 
     private void progress(Session session, int commits, int elapsedMs) {
@@ -860,12 +859,10 @@ class ShardSimulationTest {
         attaching = true;
         List<Op> state = new ArrayList<>();
         IntStream.rangeClosed(1, 4)
-            .forEach(
-                queue ->
-                    state.add(new Op.Consume(queue, queue, PREFETCH, (int) id % 2, false, false)));
-        held.forEach(
-            message ->
-                state.add(new Op.Claim(message.copy.queue, message.consumer, List.of(message.id))));
+            .forEach(queue ->
+                state.add(new Op.Consume(queue, queue, PREFETCH, (int) id % 2, false, false)));
+        held.forEach(message ->
+            state.add(new Op.Claim(message.copy.queue, message.consumer, List.of(message.id))));
         transmit(true, state, 0, List.of());
       } else if (attached) {
         transmit(
@@ -915,10 +912,9 @@ class ShardSimulationTest {
         if (done.getValue() instanceof Op.Publish publish && !rejected.contains(done.getKey())) {
           publish
               .queues()
-              .forEach(
-                  queue ->
-                      world.confirmed.add(
-                          new Copy(queue, ByteBuffer.wrap(publish.message().body()).getInt())));
+              .forEach(queue ->
+                  world.confirmed.add(
+                      new Copy(queue, ByteBuffer.wrap(publish.message().body()).getInt())));
         }
         Optional.ofNullable(acking.remove(done.getKey())).ifPresent(world.acked::add);
       }

@@ -320,13 +320,12 @@ class ShardSnapshotTest {
           oldest.computeIfAbsent(target.entry().location(), first -> new ArrayList<>()).add(target);
         }
       }
-      oldest.forEach(
-          (location, targets) -> {
-            long copy = writer.nextLocation();
-            byte[] block = requireNonNull(log.get((int) Block.offset(location)).value());
-            writer.enqueue(targets, Block.message(block, location));
-            targets.forEach(target -> store.move(target.queue(), target.entry(), copy));
-          });
+      oldest.forEach((location, targets) -> {
+        long copy = writer.nextLocation();
+        byte[] block = requireNonNull(log.get((int) Block.offset(location)).value());
+        writer.enqueue(targets, Block.message(block, location));
+        targets.forEach(target -> store.move(target.queue(), target.entry(), copy));
+      });
       start = store.trim();
       store.carryOver(start, writer);
     }

@@ -42,11 +42,10 @@ public final class AclCalls {
   public static KafkaCall<?, List<AdminError>> create(List<AclCreation> acls) {
     return KafkaCall.of(new CreateAcls.Request(acls), CreateAcls.Response.class)
         .since(MIN_VERSION)
-        .map(
-            response ->
-                response.results().stream()
-                    .map(each -> AdminError.of(each.errorCode(), each.errorMessage()))
-                    .toList());
+        .map(response ->
+            response.results().stream()
+                .map(each -> AdminError.of(each.errorCode(), each.errorMessage()))
+                .toList());
   }
 
   /** Deletes exactly these ACLs, and returns in the same order whether each existed. */

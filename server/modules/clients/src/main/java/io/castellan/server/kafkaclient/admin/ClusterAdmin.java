@@ -106,13 +106,12 @@ public final class ClusterAdmin {
 
     // While a coordinator moves, two brokers may list the same group.
     Map<String, GroupListing> groups = new TreeMap<>();
-    results.forEach(
-        (id, result) -> {
-          if (result.error().failed()) {
-            onFailure.accept(result.error().toException("list the groups of broker " + id));
-          }
-          result.value().forEach(group -> groups.put(group.id(), group));
-        });
+    results.forEach((id, result) -> {
+      if (result.error().failed()) {
+        onFailure.accept(result.error().toException("list the groups of broker " + id));
+      }
+      result.value().forEach(group -> groups.put(group.id(), group));
+    });
     return new ArrayList<>(groups.values());
   }
 

@@ -47,12 +47,11 @@ public final class ConfigCalls {
     var request = new ListConfigResources.Request(List.of(ConfigTarget.Type.GROUP.code()));
     return KafkaCall.of(request, ListConfigResources.Response.class)
         .since(1)
-        .map(
-            response ->
-                AdminResult.of(
-                    response.configResources().stream().map(each -> each.resourceName()).toList(),
-                    response.errorCode(),
-                    null));
+        .map(response ->
+            AdminResult.of(
+                response.configResources().stream().map(each -> each.resourceName()).toList(),
+                response.errorCode(),
+                null));
   }
 
   public static KafkaCall<?, AdminError> alter(ConfigTarget target, List<ConfigEdit> edits) {
@@ -78,11 +77,10 @@ public final class ConfigCalls {
     var resource = new AlterConfigs.Request.Resource(target.type().code(), target.name(), entries);
     return KafkaCall.of(
             new AlterConfigs.Request(List.of(resource), false), AlterConfigs.Response.class)
-        .map(
-            response ->
-                AdminError.only(
-                    response.responses(),
-                    each -> AdminError.of(each.errorCode(), each.errorMessage())));
+        .map(response ->
+            AdminError.only(
+                response.responses(),
+                each -> AdminError.of(each.errorCode(), each.errorMessage())));
   }
 
   private static KafkaCall<?, Map<String, AdminError>> alterAll(
@@ -92,13 +90,12 @@ public final class ConfigCalls {
         (name, own) -> resources.add(new AlterConfigsResource(type.code(), name, operations(own))));
     var request = new IncrementalAlterConfigs.Request(resources, validateOnly);
     return KafkaCall.of(request, IncrementalAlterConfigs.Response.class)
-        .map(
-            response ->
-                AdminError.byKey(
-                    edits.keySet(),
-                    response.responses(),
-                    each -> each.resourceName(),
-                    each -> AdminError.of(each.errorCode(), each.errorMessage())));
+        .map(response ->
+            AdminError.byKey(
+                edits.keySet(),
+                response.responses(),
+                each -> each.resourceName(),
+                each -> AdminError.of(each.errorCode(), each.errorMessage())));
   }
 
   private static KafkaCall<?, List<DescribedConfig>> describeAll(

@@ -22,16 +22,15 @@ public final class GroupCalls {
   /** Asks a broker for the groups that it coordinates. */
   public static KafkaCall<?, AdminResult<List<GroupListing>>> list(int brokerId) {
     return KafkaCall.of(new ListGroups.Request(List.of(), List.of()), ListGroups.Response.class)
-        .map(
-            response -> {
-              List<GroupListing> groups = new ArrayList<>();
-              for (var g : response.groups()) {
-                groups.add(
-                    new GroupListing(
-                        g.groupId(), brokerId, g.groupType(), g.protocolType(), g.groupState()));
-              }
-              return AdminResult.of(groups, response.errorCode(), null);
-            });
+        .map(response -> {
+          List<GroupListing> groups = new ArrayList<>();
+          for (var g : response.groups()) {
+            groups.add(
+                new GroupListing(
+                    g.groupId(), brokerId, g.groupType(), g.protocolType(), g.groupState()));
+          }
+          return AdminResult.of(groups, response.errorCode(), null);
+        });
   }
 
   /** Asks any broker for a group's coordinator. This creates the offsets topic if it is missing. */
@@ -47,17 +46,14 @@ public final class GroupCalls {
     return KafkaCall.of(
             new FindCoordinator.Request("", GROUP_KEY, groups), FindCoordinator.Response.class)
         .since(4)
-        .map(
-            response -> {
-              Map<String, AdminResult<Integer>> found = new HashMap<>();
-              response
-                  .coordinators()
-                  .forEach(
-                      each ->
-                          found.put(
-                              each.key(), AdminResult.of(each.nodeId(), each.errorCode(), null)));
-              return found;
-            });
+        .map(response -> {
+          Map<String, AdminResult<Integer>> found = new HashMap<>();
+          response
+              .coordinators()
+              .forEach(each ->
+                  found.put(each.key(), AdminResult.of(each.nodeId(), each.errorCode(), null)));
+          return found;
+        });
   }
 
   public static KafkaCall<?, List<DescribeGroups.Response.DescribedGroup>> describeClassic(
@@ -90,10 +86,8 @@ public final class GroupCalls {
 
   public static KafkaCall<?, AdminError> delete(String group) {
     return KafkaCall.of(new DeleteGroups.Request(List.of(group)), DeleteGroups.Response.class)
-        .map(
-            response ->
-                AdminError.only(
-                    response.results(),
-                    each -> AdminError.of(each.errorCode(), each.errorMessage())));
+        .map(response ->
+            AdminError.only(
+                response.results(), each -> AdminError.of(each.errorCode(), each.errorMessage())));
   }
 }

@@ -82,17 +82,16 @@ public final class OffsetCalls {
     var request = new OffsetFetch.Request(group, topics, List.of(), false);
     return KafkaCall.of(request, OffsetFetch.Response.class)
         .versions(2, BATCH_VERSION - 1)
-        .map(
-            response -> {
-              var found = new FetchedOffsets(group, response.errorCode());
-              for (var topic : response.topics()) {
-                for (var each : topic.partitions()) {
-                  var id = new PartitionId(topic.name(), each.partitionIndex());
-                  found.add(id, each.errorCode(), each.committedOffset(), each.metadata(), -1);
-                }
-              }
-              return found;
-            });
+        .map(response -> {
+          var found = new FetchedOffsets(group, response.errorCode());
+          for (var topic : response.topics()) {
+            for (var each : topic.partitions()) {
+              var id = new PartitionId(topic.name(), each.partitionIndex());
+              found.add(id, each.errorCode(), each.committedOffset(), each.metadata(), -1);
+            }
+          }
+          return found;
+        });
   }
 
   /** Fetches the offsets of several groups, which needs Kafka 3.0. */
@@ -129,18 +128,17 @@ public final class OffsetCalls {
     var request = new OffsetCommit.Request(group, generation, memberId, null, -1, topics);
     return KafkaCall.of(request, OffsetCommit.Response.class)
         .versions(2, LAST_VERSION_BY_NAME)
-        .map(
-            response -> {
-              Map<PartitionId, AdminError> errors = new HashMap<>();
-              for (var topic : response.topics()) {
-                for (var each : topic.partitions()) {
-                  errors.put(
-                      new PartitionId(topic.name(), each.partitionIndex()),
-                      AdminError.of(each.errorCode(), null));
-                }
-              }
-              return AdminError.complete(offsets.keySet(), errors, AdminError.NONE);
-            });
+        .map(response -> {
+          Map<PartitionId, AdminError> errors = new HashMap<>();
+          for (var topic : response.topics()) {
+            for (var each : topic.partitions()) {
+              errors.put(
+                  new PartitionId(topic.name(), each.partitionIndex()),
+                  AdminError.of(each.errorCode(), null));
+            }
+          }
+          return AdminError.complete(offsets.keySet(), errors, AdminError.NONE);
+        });
   }
 
   /** Sets a share group's start offsets. An error of the group is reported for each partition. */
@@ -153,21 +151,20 @@ public final class OffsetCalls {
             AlterShareGroupOffsets.Request.Topic::new);
     var request = new AlterShareGroupOffsets.Request(group, topics);
     return KafkaCall.of(request, AlterShareGroupOffsets.Response.class)
-        .map(
-            response -> {
-              Map<PartitionId, AdminError> errors = new HashMap<>();
-              for (var topic : response.responses()) {
-                for (var each : topic.partitions()) {
-                  errors.put(
-                      new PartitionId(topic.topicName(), each.partitionIndex()),
-                      AdminError.of(each.errorCode(), each.errorMessage()));
-                }
-              }
-              return AdminError.complete(
-                  offsets.keySet(),
-                  errors,
-                  AdminError.of(response.errorCode(), response.errorMessage()));
-            });
+        .map(response -> {
+          Map<PartitionId, AdminError> errors = new HashMap<>();
+          for (var topic : response.responses()) {
+            for (var each : topic.partitions()) {
+              errors.put(
+                  new PartitionId(topic.topicName(), each.partitionIndex()),
+                  AdminError.of(each.errorCode(), each.errorMessage()));
+            }
+          }
+          return AdminError.complete(
+              offsets.keySet(),
+              errors,
+              AdminError.of(response.errorCode(), response.errorMessage()));
+        });
   }
 
   /** Deletes committed offsets, and returns the first failure. */
@@ -176,23 +173,21 @@ public final class OffsetCalls {
     var indexes = partitions.stream().map(OffsetDelete.Request.Partition::new).toList();
     var topics = List.of(new OffsetDelete.Request.Topic(topic, indexes));
     return KafkaCall.of(new OffsetDelete.Request(group, topics), OffsetDelete.Response.class)
-        .map(
-            response ->
-                response.topics().stream()
-                    .flatMap(each -> each.partitions().stream())
-                    .map(each -> AdminError.of(each.errorCode(), null))
-                    .reduce(AdminError.of(response.errorCode(), null), AdminError::or));
+        .map(response ->
+            response.topics().stream()
+                .flatMap(each -> each.partitions().stream())
+                .map(each -> AdminError.of(each.errorCode(), null))
+                .reduce(AdminError.of(response.errorCode(), null), AdminError::or));
   }
 
   public static KafkaCall<?, AdminError> deleteShare(String group, String topic) {
     var topics = List.of(new DeleteShareGroupOffsets.Request.Topic(topic));
     var request = new DeleteShareGroupOffsets.Request(group, topics);
     return KafkaCall.of(request, DeleteShareGroupOffsets.Response.class)
-        .map(
-            response ->
-                response.responses().stream()
-                    .map(each -> AdminError.of(each.errorCode(), null))
-                    .reduce(AdminError.of(response.errorCode(), null), AdminError::or));
+        .map(response ->
+            response.responses().stream()
+                .map(each -> AdminError.of(each.errorCode(), null))
+                .reduce(AdminError.of(response.errorCode(), null), AdminError::or));
   }
 
   private static FetchedOffsets committed(OffsetFetch.Response.Group group) {

@@ -33,21 +33,20 @@ public final class PartitionCalls {
   public static KafkaCall<?, AdminResult<List<ReplicaMove>>> reassignments(int timeoutMs) {
     var request = new ListPartitionReassignments.Request(timeoutMs, null);
     return KafkaCall.of(request, ListPartitionReassignments.Response.class)
-        .map(
-            response -> {
-              List<ReplicaMove> moves = new ArrayList<>();
-              for (var topic : response.topics()) {
-                for (var each : topic.partitions()) {
-                  moves.add(
-                      new ReplicaMove(
-                          new PartitionId(topic.name(), each.partitionIndex()),
-                          without(each.replicas(), each.addingReplicas()),
-                          without(each.replicas(), each.removingReplicas())));
-                }
-              }
-              moves.sort(Comparator.comparing(ReplicaMove::partition));
-              return AdminResult.of(moves, response.errorCode(), response.errorMessage());
-            });
+        .map(response -> {
+          List<ReplicaMove> moves = new ArrayList<>();
+          for (var topic : response.topics()) {
+            for (var each : topic.partitions()) {
+              moves.add(
+                  new ReplicaMove(
+                      new PartitionId(topic.name(), each.partitionIndex()),
+                      without(each.replicas(), each.addingReplicas()),
+                      without(each.replicas(), each.removingReplicas())));
+            }
+          }
+          moves.sort(Comparator.comparing(ReplicaMove::partition));
+          return AdminResult.of(moves, response.errorCode(), response.errorMessage());
+        });
   }
 
   /** Asks the controller to move partitions. An absent list cancels a reassignment. */
@@ -60,18 +59,17 @@ public final class PartitionCalls {
             ReassignableTopic::new);
     var request = new AlterPartitionReassignments.Request(timeoutMs, true, topics);
     return KafkaCall.of(request, AlterPartitionReassignments.Response.class)
-        .map(
-            response -> {
-              Map<PartitionId, AdminError> errors = new TreeMap<>();
-              for (var topic : response.responses()) {
-                for (var each : topic.partitions()) {
-                  errors.put(
-                      new PartitionId(topic.name(), each.partitionIndex()),
-                      AdminError.of(each.errorCode(), each.errorMessage()));
-                }
-              }
-              return AdminResult.of(errors, response.errorCode(), response.errorMessage());
-            });
+        .map(response -> {
+          Map<PartitionId, AdminError> errors = new TreeMap<>();
+          for (var topic : response.responses()) {
+            for (var each : topic.partitions()) {
+              errors.put(
+                  new PartitionId(topic.name(), each.partitionIndex()),
+                  AdminError.of(each.errorCode(), each.errorMessage()));
+            }
+          }
+          return AdminResult.of(errors, response.errorCode(), response.errorMessage());
+        });
   }
 
   /** Asks the controller to elect the preferred leaders. */
@@ -80,18 +78,17 @@ public final class PartitionCalls {
     var topics = PartitionId.byTopic(partitions, ElectLeaders.Request.TopicPartitions::new);
     var request = new ElectLeaders.Request(PREFERRED_ELECTION, topics, timeoutMs);
     return KafkaCall.of(request, ElectLeaders.Response.class)
-        .map(
-            response -> {
-              Map<PartitionId, AdminError> errors = new TreeMap<>();
-              for (var topic : response.replicaElectionResults()) {
-                for (var each : topic.partitionResult()) {
-                  errors.put(
-                      new PartitionId(topic.topic(), each.partitionId()),
-                      AdminError.of(each.errorCode(), each.errorMessage()));
-                }
-              }
-              return AdminResult.of(errors, response.errorCode(), null);
-            });
+        .map(response -> {
+          Map<PartitionId, AdminError> errors = new TreeMap<>();
+          for (var topic : response.replicaElectionResults()) {
+            for (var each : topic.partitionResult()) {
+              errors.put(
+                  new PartitionId(topic.topic(), each.partitionId()),
+                  AdminError.of(each.errorCode(), each.errorMessage()));
+            }
+          }
+          return AdminResult.of(errors, response.errorCode(), null);
+        });
   }
 
   /** Asks a leader to delete the records before some offsets. -1 is the high watermark. */
@@ -101,18 +98,17 @@ public final class PartitionCalls {
         PartitionId.byTopic(
             offsets, DeleteRecords.Request.Partition::new, DeleteRecords.Request.Topic::new);
     return KafkaCall.of(new DeleteRecords.Request(topics, timeoutMs), DeleteRecords.Response.class)
-        .map(
-            response -> {
-              Map<PartitionId, AdminError> errors = new HashMap<>();
-              for (var topic : response.topics()) {
-                for (var each : topic.partitions()) {
-                  errors.put(
-                      new PartitionId(topic.name(), each.partitionIndex()),
-                      AdminError.of(each.errorCode(), null));
-                }
-              }
-              return AdminError.complete(offsets.keySet(), errors, AdminError.NONE);
-            });
+        .map(response -> {
+          Map<PartitionId, AdminError> errors = new HashMap<>();
+          for (var topic : response.topics()) {
+            for (var each : topic.partitions()) {
+              errors.put(
+                  new PartitionId(topic.name(), each.partitionIndex()),
+                  AdminError.of(each.errorCode(), null));
+            }
+          }
+          return AdminError.complete(offsets.keySet(), errors, AdminError.NONE);
+        });
   }
 
   /** Asks a broker for its log directories, with some partitions' replicas or, for null, all. */
@@ -134,26 +130,24 @@ public final class PartitionCalls {
     Map<String, List<PartitionId>> byPath = new TreeMap<>();
     paths.forEach((id, path) -> byPath.computeIfAbsent(path, key -> new ArrayList<>()).add(id));
     List<AlterReplicaLogDirs.Request.AlterReplicaLogDir> dirs = new ArrayList<>();
-    byPath.forEach(
-        (path, ids) ->
-            dirs.add(
-                new AlterReplicaLogDirs.Request.AlterReplicaLogDir(
-                    path,
-                    PartitionId.byTopic(
-                        ids, AlterReplicaLogDirs.Request.AlterReplicaLogDirTopic::new))));
+    byPath.forEach((path, ids) ->
+        dirs.add(
+            new AlterReplicaLogDirs.Request.AlterReplicaLogDir(
+                path,
+                PartitionId.byTopic(
+                    ids, AlterReplicaLogDirs.Request.AlterReplicaLogDirTopic::new))));
     return KafkaCall.of(new AlterReplicaLogDirs.Request(dirs), AlterReplicaLogDirs.Response.class)
-        .map(
-            response -> {
-              Map<PartitionId, AdminError> errors = new TreeMap<>();
-              for (var topic : response.results()) {
-                for (var each : topic.partitions()) {
-                  errors.put(
-                      new PartitionId(topic.topicName(), each.partitionIndex()),
-                      AdminError.of(each.errorCode(), null));
-                }
-              }
-              return AdminError.complete(paths.keySet(), errors, AdminError.NONE);
-            });
+        .map(response -> {
+          Map<PartitionId, AdminError> errors = new TreeMap<>();
+          for (var topic : response.results()) {
+            for (var each : topic.partitions()) {
+              errors.put(
+                  new PartitionId(topic.topicName(), each.partitionIndex()),
+                  AdminError.of(each.errorCode(), null));
+            }
+          }
+          return AdminError.complete(paths.keySet(), errors, AdminError.NONE);
+        });
   }
 
   private static List<Integer> without(List<Integer> replicas, List<Integer> excluded) {

@@ -28,11 +28,9 @@ public final class QuotaCalls {
     var entries = List.of(new AlterClientQuotas.Request.EntryData(entity, List.of(change)));
     return KafkaCall.of(
             new AlterClientQuotas.Request(entries, false), AlterClientQuotas.Response.class)
-        .map(
-            response ->
-                AdminError.only(
-                    response.entries(),
-                    each -> AdminError.of(each.errorCode(), each.errorMessage())));
+        .map(response ->
+            AdminError.only(
+                response.entries(), each -> AdminError.of(each.errorCode(), each.errorMessage())));
   }
 
   private static AdminResult<List<EntityQuota>> quotas(DescribeClientQuotas.Response response) {

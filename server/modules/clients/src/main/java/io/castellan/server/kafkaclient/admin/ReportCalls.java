@@ -41,21 +41,19 @@ public final class ReportCalls {
         .send(broker(id, false).map(Reports::node))
         .orTimeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .whenComplete((report, failure) -> client.close())
-        .exceptionallyCompose(
-            failure ->
-                failure.getCause() instanceof BrokerException cause
-                        && cause.kind() == BrokerException.Kind.UNSUPPORTED_VERSION
-                    ? CompletableFuture.completedFuture(PeerReports.NONE)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            failure.getCause() instanceof BrokerException cause
+                    && cause.kind() == BrokerException.Kind.UNSUPPORTED_VERSION
+                ? CompletableFuture.completedFuture(PeerReports.NONE)
+                : CompletableFuture.failedFuture(failure));
   }
 
   public static KafkaCall<?, Reports> broker(int id, boolean withVoters) {
     return ConfigCalls.describe(
             ConfigTarget.broker(id), withVoters ? List.of(NODE_KEY, VOTERS_KEY) : List.of(NODE_KEY))
-        .map(
-            config ->
-                new Reports(
-                    PeerReports.parse(config.value(NODE_KEY).orElse("")),
-                    PeerReports.parse(config.value(VOTERS_KEY).orElse(""))));
+        .map(config ->
+            new Reports(
+                PeerReports.parse(config.value(NODE_KEY).orElse("")),
+                PeerReports.parse(config.value(VOTERS_KEY).orElse(""))));
   }
 }

@@ -27,18 +27,17 @@ public final class ScramCalls {
     // Null also means all users, but Apache Kafka never responds to that if its ACLs deny it.
     var request = new DescribeUserScramCredentials.Request(List.of());
     return KafkaCall.of(request, DescribeUserScramCredentials.Response.class)
-        .map(
-            response -> {
-              List<ScramUser> users = new ArrayList<>();
-              for (var user : response.results()) {
-                for (var info : user.credentialInfos()) {
-                  ScramHash hash = ScramHash.forCode(info.mechanism());
-                  String mechanism = hash == null ? "unknown" : hash.mechanism();
-                  users.add(new ScramUser(user.user(), mechanism, info.iterations()));
-                }
-              }
-              return AdminResult.of(users, response.errorCode(), response.errorMessage());
-            });
+        .map(response -> {
+          List<ScramUser> users = new ArrayList<>();
+          for (var user : response.results()) {
+            for (var info : user.credentialInfos()) {
+              ScramHash hash = ScramHash.forCode(info.mechanism());
+              String mechanism = hash == null ? "unknown" : hash.mechanism();
+              users.add(new ScramUser(user.user(), mechanism, info.iterations()));
+            }
+          }
+          return AdminResult.of(users, response.errorCode(), response.errorMessage());
+        });
   }
 
   /** Sets a password. It is salted here, and never sent. */
@@ -62,10 +61,8 @@ public final class ScramCalls {
 
   private static KafkaCall<?, AdminError> alter(AlterUserScramCredentials.Request request) {
     return KafkaCall.of(request, AlterUserScramCredentials.Response.class)
-        .map(
-            response ->
-                AdminError.only(
-                    response.results(),
-                    each -> AdminError.of(each.errorCode(), each.errorMessage())));
+        .map(response ->
+            AdminError.only(
+                response.results(), each -> AdminError.of(each.errorCode(), each.errorMessage())));
   }
 }

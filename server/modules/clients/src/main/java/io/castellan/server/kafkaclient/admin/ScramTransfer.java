@@ -41,14 +41,13 @@ public final class ScramTransfer {
   /** Returns each credential's text by its {@link #entryName}. */
   public static KafkaCall<?, AdminResult<Map<String, String>>> export(int broker) {
     return ConfigCalls.describe(ConfigTarget.broker(broker), List.of(EXPORT_KEY))
-        .map(
-            config -> {
-              Map<String, String> texts = new HashMap<>();
-              config
-                  .entries()
-                  .forEach(entry -> texts.compute(entry.name(), (name, old) -> entry.value()));
-              return new AdminResult<>(texts, config.error());
-            });
+        .map(config -> {
+          Map<String, String> texts = new HashMap<>();
+          config
+              .entries()
+              .forEach(entry -> texts.compute(entry.name(), (name, old) -> entry.value()));
+          return new AdminResult<>(texts, config.error());
+        });
   }
 
   public static String entryName(String mechanism, String user) {

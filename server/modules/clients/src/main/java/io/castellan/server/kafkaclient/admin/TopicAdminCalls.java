@@ -42,13 +42,12 @@ public final class TopicAdminCalls {
             topics.stream().anyMatch(TopicDraft::needsDefaults)
                 ? DEFAULTS_VERSION
                 : validateOnly ? VALIDATION_VERSION : 0)
-        .map(
-            response ->
-                AdminError.byKey(
-                    names,
-                    response.topics(),
-                    each -> each.name(),
-                    each -> AdminError.of(each.errorCode(), each.errorMessage())));
+        .map(response ->
+            AdminError.byKey(
+                names,
+                response.topics(),
+                each -> each.name(),
+                each -> AdminError.of(each.errorCode(), each.errorMessage())));
   }
 
   /** Raises a topic's number of partitions to a total. */
@@ -56,11 +55,9 @@ public final class TopicAdminCalls {
     var topics = List.of(new CreatePartitions.Request.Topic(topic, total, null));
     return KafkaCall.of(
             new CreatePartitions.Request(topics, timeoutMs, false), CreatePartitions.Response.class)
-        .map(
-            response ->
-                AdminError.only(
-                    response.results(),
-                    each -> AdminError.of(each.errorCode(), each.errorMessage())));
+        .map(response ->
+            AdminError.only(
+                response.results(), each -> AdminError.of(each.errorCode(), each.errorMessage())));
   }
 
   public static KafkaCall<?, AdminError> delete(String topic, int timeoutMs) {
@@ -78,11 +75,10 @@ public final class TopicAdminCalls {
                 new DeleteTopics.Request(
                     version >= IDS_VERSION ? List.of(topic) : List.of(), names, timeoutMs),
             DeleteTopics.Response.class)
-        .map(
-            response ->
-                AdminError.only(
-                    response.responses(),
-                    each -> AdminError.of(each.errorCode(), each.errorMessage())));
+        .map(response ->
+            AdminError.only(
+                response.responses(),
+                each -> AdminError.of(each.errorCode(), each.errorMessage())));
   }
 
   private static CreatableTopic creatable(TopicDraft topic) {

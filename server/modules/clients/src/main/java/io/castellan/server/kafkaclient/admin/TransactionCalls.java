@@ -59,13 +59,12 @@ public final class TransactionCalls {
             producerId, producerEpoch, false, topics, coordinatorEpoch, (byte) 0);
     return KafkaCall.of(
             new WriteTxnMarkers.Request(List.of(marker)), WriteTxnMarkers.Response.class)
-        .map(
-            response ->
-                AdminError.only(
-                    response.markers().stream()
-                        .flatMap(each -> each.topics().stream())
-                        .flatMap(topic -> topic.partitions().stream())
-                        .toList(),
-                    partition -> AdminError.of(partition.errorCode(), null)));
+        .map(response ->
+            AdminError.only(
+                response.markers().stream()
+                    .flatMap(each -> each.topics().stream())
+                    .flatMap(topic -> topic.partitions().stream())
+                    .toList(),
+                partition -> AdminError.of(partition.errorCode(), null)));
   }
 }

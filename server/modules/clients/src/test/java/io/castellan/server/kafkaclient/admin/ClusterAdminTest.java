@@ -167,19 +167,18 @@ class ClusterAdminTest {
   /** Returns a response of version 0, which has no sources. */
   private static Record described(String name, Map<String, String> values) {
     List<DescribeConfigs.Response.ResourceResult> entries = new ArrayList<>();
-    values.forEach(
-        (key, value) ->
-            entries.add(
-                new DescribeConfigs.Response.ResourceResult(
-                    key,
-                    value,
-                    false,
-                    key.equals("inherited"),
-                    (byte) -1,
-                    false,
-                    List.of(),
-                    (byte) 0,
-                    null)));
+    values.forEach((key, value) ->
+        entries.add(
+            new DescribeConfigs.Response.ResourceResult(
+                key,
+                value,
+                false,
+                key.equals("inherited"),
+                (byte) -1,
+                false,
+                List.of(),
+                (byte) 0,
+                null)));
     return new DescribeConfigs.Response(
         0, List.of(new DescribeConfigs.Response.Result(OK, null, (byte) 0, name, entries)));
   }

@@ -24,12 +24,11 @@ public final class OAuthBearerClientLogin implements SaslClientLogin {
       AccessToken.Source tokens, JaasSection jaas, String extensionPrefix) {
     this(tokens);
     JaasOptions.of(jaas)
-        .forEach(
-            (name, value) -> {
-              if (name.startsWith(extensionPrefix)) {
-                extensions.put(name.substring(extensionPrefix.length()), value);
-              }
-            });
+        .forEach((name, value) -> {
+          if (name.startsWith(extensionPrefix)) {
+            extensions.put(name.substring(extensionPrefix.length()), value);
+          }
+        });
   }
 
   /**

@@ -52,7 +52,8 @@ final class StrimziOptions {
           ssl.secure.random.implementation ssl.truststore.certificates ssl.truststore.location
           ssl.truststore.password ssl.truststore.type token.endpoint.uri tokens.not.jwt
           userinfo.endpoint.uri username.claim username.prefix valid.issuer.uri valid.token.type
-          validation.skip.type.check"""
+          validation.skip.type.check\
+          """
               .split("\\s+", -1));
 
   /** Strimzi's options for its own metrics and for authorizers that read a token's groups. */

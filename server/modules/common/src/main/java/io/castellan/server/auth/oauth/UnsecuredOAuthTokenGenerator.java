@@ -25,20 +25,19 @@ final class UnsecuredOAuthTokenGenerator implements AccessToken.Source {
   UnsecuredOAuthTokenGenerator(Map<String, String> options, InstantSource clock) {
     this.clock = clock;
     this.lifetimeSeconds = (long) number(LIFETIME, options.getOrDefault(LIFETIME, "3600"));
-    options.forEach(
-        (name, value) -> {
-          String claim = name.substring(name.indexOf('_') + 1);
-          if (name.startsWith(STRING_CLAIM)) {
-            claims.put(claim, value);
-          } else if (name.startsWith(NUMBER_CLAIM)) {
-            claims.put(claim, number(name, value));
-          } else if (name.startsWith(LIST_CLAIM) && !value.isEmpty()) {
-            // In a JAAS option that defines a list-valued JWT claim, the first character is the
-            // list delimiter, as in "|a|b".
-            String delimiter = Pattern.quote(value.substring(0, 1));
-            claims.put(claim, List.of(value.substring(1).split(delimiter)));
-          }
-        });
+    options.forEach((name, value) -> {
+      String claim = name.substring(name.indexOf('_') + 1);
+      if (name.startsWith(STRING_CLAIM)) {
+        claims.put(claim, value);
+      } else if (name.startsWith(NUMBER_CLAIM)) {
+        claims.put(claim, number(name, value));
+      } else if (name.startsWith(LIST_CLAIM) && !value.isEmpty()) {
+        // In a JAAS option that defines a list-valued JWT claim, the first character is the
+        // list delimiter, as in "|a|b".
+        String delimiter = Pattern.quote(value.substring(0, 1));
+        claims.put(claim, List.of(value.substring(1).split(delimiter)));
+      }
+    });
   }
 
   /** Returns whether the options name the principal of an unsigned token. */

@@ -133,14 +133,13 @@ public final class BrokerConfigLayers {
     candidates.keySet().stream()
         .filter(name -> ConfigTable.broker().find(Settings.withoutListener(name)) == null)
         .forEach(name -> to.put(name, from.get(name)));
-    candidates.forEach(
-        (name, text) -> {
-          ConfigException problem = to.put(name, text) == null ? accepted.get().problem() : null;
-          if (problem != null) {
-            to.remove(name);
-            problems.add(problem);
-          }
-        });
+    candidates.forEach((name, text) -> {
+      ConfigException problem = to.put(name, text) == null ? accepted.get().problem() : null;
+      if (problem != null) {
+        to.remove(name);
+        problems.add(problem);
+      }
+    });
   }
 
   private @Nullable ConfigException problem() {
@@ -190,22 +189,21 @@ public final class BrokerConfigLayers {
       Settings file, Map<String, String> stored, Consumer<String> onProblem) {
     Map<String, String> valid = new TreeMap<>();
     ConfigProviderResolver providers = ConfigProviderResolver.forDynamicConfig(file, stored);
-    stored.forEach(
-        (name, text) -> {
-          if (DynamicBrokerConfigKeys.isReadOnly(name)) {
-            return;
-          }
-          try {
-            valid.put(name, providers.resolveAndValidate(file, name, text));
-          } catch (ConfigException e) {
-            String standIn = providers.hasReference(name, text) ? KEEPS_RECORDS.get(name) : null;
-            if (standIn != null) {
-              valid.put(name, standIn);
-            }
-            onProblem.accept(
-                e.getMessage() + (standIn == null ? "" : ". Keeping all records meanwhile"));
-          }
-        });
+    stored.forEach((name, text) -> {
+      if (DynamicBrokerConfigKeys.isReadOnly(name)) {
+        return;
+      }
+      try {
+        valid.put(name, providers.resolveAndValidate(file, name, text));
+      } catch (ConfigException e) {
+        String standIn = providers.hasReference(name, text) ? KEEPS_RECORDS.get(name) : null;
+        if (standIn != null) {
+          valid.put(name, standIn);
+        }
+        onProblem.accept(
+            e.getMessage() + (standIn == null ? "" : ". Keeping all records meanwhile"));
+      }
+    });
     return valid;
   }
 
@@ -218,12 +216,11 @@ public final class BrokerConfigLayers {
    */
   public static void check(Settings file, Map<String, String> stored, Set<String> names) {
     ConfigProviderResolver providers = ConfigProviderResolver.forDynamicConfig(file, stored);
-    stored.forEach(
-        (name, text) -> {
-          if (names.contains(name)) {
-            providers.resolveAndValidate(file, name, text);
-          }
-        });
+    stored.forEach((name, text) -> {
+      if (names.contains(name)) {
+        providers.resolveAndValidate(file, name, text);
+      }
+    });
   }
 
   /**

@@ -105,11 +105,10 @@ public record ConfigDescription(
   /** Describes a broker's loggers and their levels. */
   public static List<ConfigDescription> ofLoggers(Map<String, String> levels) {
     List<ConfigDescription> all = new ArrayList<>();
-    levels.forEach(
-        (name, level) ->
-            all.add(
-                new ConfigDescription(
-                    name, null, level, ConfigSource.BROKER_LOGGER, false, false, List.of(), "")));
+    levels.forEach((name, level) ->
+        all.add(
+            new ConfigDescription(
+                name, null, level, ConfigSource.BROKER_LOGGER, false, false, List.of(), "")));
     return all;
   }
 

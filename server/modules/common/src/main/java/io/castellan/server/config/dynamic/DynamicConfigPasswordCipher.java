@@ -67,15 +67,14 @@ public record DynamicConfigPasswordCipher(
    */
   public Map<String, String> decode(Map<String, String> stored, Consumer<String> unreadable) {
     Map<String, String> plain = new TreeMap<>();
-    stored.forEach(
-        (name, value) -> {
-          String decoded = isPassword(name) ? decode(value) : value;
-          if (decoded == null) {
-            unreadable.accept(name);
-          } else {
-            plain.put(name, decoded);
-          }
-        });
+    stored.forEach((name, value) -> {
+      String decoded = isPassword(name) ? decode(value) : value;
+      if (decoded == null) {
+        unreadable.accept(name);
+      } else {
+        plain.put(name, decoded);
+      }
+    });
     return plain;
   }
 
@@ -93,25 +92,24 @@ public record DynamicConfigPasswordCipher(
    */
   public Map<String, String> encode(Map<String, String> plain, Map<String, String> stored) {
     Map<String, String> encoded = new TreeMap<>();
-    plain.forEach(
-        (name, value) -> {
-          String storedValue = stored.get(name);
-          if (!isPassword(name)) {
-            encoded.put(name, value);
-          } else if (value.equals(storedValue)) {
-            // This password could not be decrypted when it was read, so it is still ciphertext.
-            // Store it unchanged.
-            encoded.put(name, storedValue);
-          } else if (encoder == null) {
-            throw new ConfigException("Password encoder secret not configured");
-          } else {
-            encoded.put(
-                name,
-                storedValue != null && value.equals(encoder.decode(storedValue))
-                    ? storedValue
-                    : encoder.encode(value));
-          }
-        });
+    plain.forEach((name, value) -> {
+      String storedValue = stored.get(name);
+      if (!isPassword(name)) {
+        encoded.put(name, value);
+      } else if (value.equals(storedValue)) {
+        // This password could not be decrypted when it was read, so it is still ciphertext.
+        // Store it unchanged.
+        encoded.put(name, storedValue);
+      } else if (encoder == null) {
+        throw new ConfigException("Password encoder secret not configured");
+      } else {
+        encoded.put(
+            name,
+            storedValue != null && value.equals(encoder.decode(storedValue))
+                ? storedValue
+                : encoder.encode(value));
+      }
+    });
     return encoded;
   }
 

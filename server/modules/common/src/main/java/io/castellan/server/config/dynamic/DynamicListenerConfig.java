@@ -83,16 +83,14 @@ public final class DynamicListenerConfig {
     Map<String, String> entries = listenerEntries(brokerConfig);
     entries
         .keySet()
-        .removeIf(
-            name -> {
-              String key = Settings.withoutListener(name);
-              return ADDRESS_KEYS.contains(name)
-                  || (name.startsWith(Settings.LISTENER_PREFIX)
-                      && !(name.startsWith(prefix)
-                          && DynamicBrokerConfigKeys.isPerBrokerOnly(name)))
-                  || (key.startsWith("ssl.") && !protocol.endsWith("SSL"))
-                  || (key.startsWith("sasl.") && !protocol.startsWith("SASL"));
-            });
+        .removeIf(name -> {
+          String key = Settings.withoutListener(name);
+          return ADDRESS_KEYS.contains(name)
+              || (name.startsWith(Settings.LISTENER_PREFIX)
+                  && !(name.startsWith(prefix) && DynamicBrokerConfigKeys.isPerBrokerOnly(name)))
+              || (key.startsWith("ssl.") && !protocol.endsWith("SSL"))
+              || (key.startsWith("sasl.") && !protocol.startsWith("SASL"));
+        });
     return entries;
   }
 
@@ -162,10 +160,9 @@ public final class DynamicListenerConfig {
     Map<String, String> entries = StoredBrokerConfig.requested(brokerConfig);
     entries
         .keySet()
-        .removeIf(
-            name ->
-                !DynamicBrokerConfigKeys.isListenerKey(name)
-                    && !ConfigProviderResolver.isProviderKey(name));
+        .removeIf(name ->
+            !DynamicBrokerConfigKeys.isListenerKey(name)
+                && !ConfigProviderResolver.isProviderKey(name));
     return entries;
   }
 
@@ -215,18 +212,17 @@ public final class DynamicListenerConfig {
     }
     List<String> controllers =
         List.of(entries.getOrDefault("controller.listener.names", "").split(","));
-    after.forEach(
-        (name, value) -> {
-          String listener = Settings.listenerOf(name);
-          if (controllers.stream().anyMatch(each -> each.strip().equalsIgnoreCase(listener))
-              && !value.equals(before.get(name))
-              && !value.equals(
-                  entries.getOrDefault(name, entries.get(Settings.withoutListener(name))))) {
-            throw new ConfigException(
-                name
-                    + ": the controller listener of a castellan-1 cluster follows only server.properties. Set the key there and restart the node. A key store or trust store is reloaded when its file is replaced");
-          }
-        });
+    after.forEach((name, value) -> {
+      String listener = Settings.listenerOf(name);
+      if (controllers.stream().anyMatch(each -> each.strip().equalsIgnoreCase(listener))
+          && !value.equals(before.get(name))
+          && !value.equals(
+              entries.getOrDefault(name, entries.get(Settings.withoutListener(name))))) {
+        throw new ConfigException(
+            name
+                + ": the controller listener of a castellan-1 cluster follows only server.properties. Set the key there and restart the node. A key store or trust store is reloaded when its file is replaced");
+      }
+    });
   }
 
   private static Map<String, String> addresses(Map<String, String> brokerConfig) {
@@ -279,11 +275,10 @@ public final class DynamicListenerConfig {
     String prefix = Settings.LISTENER_PREFIX + listener.toLowerCase(Locale.ROOT) + ".";
     Set<String> names = new TreeSet<>(before.keySet());
     names.addAll(after.keySet());
-    names.removeIf(
-        name ->
-            !name.startsWith(prefix)
-                || DynamicBrokerConfigKeys.appliesToOpenListeners(name)
-                || Objects.equals(before.get(name), after.get(name)));
+    names.removeIf(name ->
+        !name.startsWith(prefix)
+            || DynamicBrokerConfigKeys.appliesToOpenListeners(name)
+            || Objects.equals(before.get(name), after.get(name)));
     if (!names.isEmpty()) {
       throw new ConfigException(
           String.join(", ", names)

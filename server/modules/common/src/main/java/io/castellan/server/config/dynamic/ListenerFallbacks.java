@@ -31,10 +31,8 @@ public final class ListenerFallbacks {
   public static List<Map<String, String>> of(Map<String, String> entries) {
     boolean external =
         entries.entrySet().stream()
-            .anyMatch(
-                entry ->
-                    entry.getKey().contains("sasl.")
-                        && isExternal(entry.getKey() + entry.getValue()));
+            .anyMatch(entry ->
+                entry.getKey().contains("sasl.") && isExternal(entry.getKey() + entry.getValue()));
     Map<String, List<String>> byGroup = new TreeMap<>();
     for (String name : entries.keySet()) {
       String group = group(name, external);

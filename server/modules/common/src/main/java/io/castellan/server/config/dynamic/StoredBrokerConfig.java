@@ -73,13 +73,12 @@ public final class StoredBrokerConfig {
   /** Returns a stored config under the keys that its clients have set. */
   public static Map<String, String> requested(Map<String, String> stored) {
     Map<String, String> requested = new TreeMap<>(stored);
-    stored.forEach(
-        (name, value) -> {
-          if (name.startsWith(PREFIX)) {
-            requested.remove(name);
-            requested.putIfAbsent(name.substring(PREFIX.length()), value);
-          }
-        });
+    stored.forEach((name, value) -> {
+      if (name.startsWith(PREFIX)) {
+        requested.remove(name);
+        requested.putIfAbsent(name.substring(PREFIX.length()), value);
+      }
+    });
     return requested;
   }
 
@@ -170,9 +169,8 @@ public final class StoredBrokerConfig {
     Path path = Path.of(directory.trim()).toAbsolutePath().normalize();
     return Stream.of(file.getText(file.isSet("log.dirs") ? "log.dirs" : "log.dir").split(","))
         .map(String::trim)
-        .filter(
-            listed ->
-                !directory.isBlank() && Path.of(listed).toAbsolutePath().normalize().equals(path))
+        .filter(listed ->
+            !directory.isBlank() && Path.of(listed).toAbsolutePath().normalize().equals(path))
         .findFirst()
         .orElse(directory);
   }

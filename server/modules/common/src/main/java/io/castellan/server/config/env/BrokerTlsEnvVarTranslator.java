@@ -99,10 +99,9 @@ final class BrokerTlsEnvVarTranslator {
   private boolean isIdleTrustStore(Path file) {
     return !Files.exists(file)
         && config.values().entrySet().stream()
-            .noneMatch(
-                entry ->
-                    entry.getKey().endsWith("ssl.client.auth")
-                        && !entry.getValue().equalsIgnoreCase("none"));
+            .noneMatch(entry ->
+                entry.getKey().endsWith("ssl.client.auth")
+                    && !entry.getValue().equalsIgnoreCase("none"));
   }
 
   private void addStoreKey(String key, String value, String variable) {
@@ -141,10 +140,8 @@ final class BrokerTlsEnvVarTranslator {
     }
     boolean hasKeyStore =
         config.values().keySet().stream()
-            .anyMatch(
-                key ->
-                    key.matches(".*ssl\\.keystore\\.(location|key)")
-                        && !key.startsWith("zookeeper."));
+            .anyMatch(key ->
+                key.matches(".*ssl\\.keystore\\.(location|key)") && !key.startsWith("zookeeper."));
     if (!hasKeyStore) {
       config.derive("ssl.keystore.type", type, typeName);
       if (pem) {

@@ -98,16 +98,15 @@ final class EnsembleEnvVarTranslator {
     List<ServerLine> servers = new ArrayList<>();
     config
         .values()
-        .forEach(
-            (key, value) -> {
-              try {
-                if (key.startsWith("server.")) {
-                  servers.add(ServerLine.parse(key, value));
-                }
-              } catch (ConfigException e) {
-                throw new ConfigException(config.source(key) + ": " + e.getMessage());
-              }
-            });
+        .forEach((key, value) -> {
+          try {
+            if (key.startsWith("server.")) {
+              servers.add(ServerLine.parse(key, value));
+            }
+          } catch (ConfigException e) {
+            throw new ConfigException(config.source(key) + ": " + e.getMessage());
+          }
+        });
     return servers;
   }
 

@@ -78,27 +78,25 @@ final class EnvironmentVariables {
 
   EnvironmentVariables(Map<String, String> environment) {
     Map<String, String> files = new TreeMap<>();
-    environment.forEach(
-        (name, value) -> {
-          if (isConfig(name, value)) {
-            (namesFileWithValue(name) && !value.isBlank() ? files : values).put(name, value);
-          }
-        });
-    files.forEach(
-        (name, file) -> {
-          String target = name.substring(0, name.length() - FILE_SUFFIX.length());
-          if (NOT_CONFIG.matcher(target).matches()) {
-            throw new ConfigException(name + " is not supported. Set " + target + " itself");
-          }
-          Path path = Path.of(file.trim());
-          try {
-            values.put(target, readFile(name, path));
-          } catch (ConfigException e) {
-            // An error only if the variable is used: the name may mean nothing to the image.
-            values.put(target, file);
-            unreadable.put(target, e);
-          }
-        });
+    environment.forEach((name, value) -> {
+      if (isConfig(name, value)) {
+        (namesFileWithValue(name) && !value.isBlank() ? files : values).put(name, value);
+      }
+    });
+    files.forEach((name, file) -> {
+      String target = name.substring(0, name.length() - FILE_SUFFIX.length());
+      if (NOT_CONFIG.matcher(target).matches()) {
+        throw new ConfigException(name + " is not supported. Set " + target + " itself");
+      }
+      Path path = Path.of(file.trim());
+      try {
+        values.put(target, readFile(name, path));
+      } catch (ConfigException e) {
+        // An error only if the variable is used: the name may mean nothing to the image.
+        values.put(target, file);
+        unreadable.put(target, e);
+      }
+    });
   }
 
   private static boolean isConfig(String name, String value) {

@@ -93,16 +93,15 @@ public final class OriginTrackedProperties {
    */
   public boolean useStoreFallbacks() {
     Map<String, String> before = values();
-    entries.replaceAll(
-        (key, entry) -> {
-          if (entry.precedence == Precedence.COMMAND_LINE) {
-            return entry;
-          }
-          Entry other = fallbacks.getOrDefault(key, entry);
-          return other.precedence != Precedence.FILE && key.matches(".*ssl\\..*\\.password")
-              ? new Entry(PropertiesEscapes.unescape(other.value), other.source, other.precedence)
-              : other;
-        });
+    entries.replaceAll((key, entry) -> {
+      if (entry.precedence == Precedence.COMMAND_LINE) {
+        return entry;
+      }
+      Entry other = fallbacks.getOrDefault(key, entry);
+      return other.precedence != Precedence.FILE && key.matches(".*ssl\\..*\\.password")
+          ? new Entry(PropertiesEscapes.unescape(other.value), other.source, other.precedence)
+          : other;
+    });
     return !before.equals(values());
   }
 
@@ -171,27 +170,20 @@ public final class OriginTrackedProperties {
   /** Returns the config, including secrets, as the ASCII text of a properties file. */
   public String toPropertiesText() {
     StringBuilder text = new StringBuilder();
-    entries.forEach(
-        (key, entry) ->
-            text.append(PropertiesEscapes.escape(key).replaceAll("[ :=]", "\\\\$0"))
-                .append('=')
-                .append(PropertiesEscapes.escape(entry.value))
-                .append('\n'));
+    entries.forEach((key, entry) ->
+        text.append(PropertiesEscapes.escape(key).replaceAll("[ :=]", "\\\\$0"))
+            .append('=')
+            .append(PropertiesEscapes.escape(entry.value))
+            .append('\n'));
     return text.toString();
   }
 
   /** Returns one {@code key=value (source)} line per key, with secrets hidden. */
   public List<String> describe() {
     List<String> lines = new ArrayList<>();
-    entries.forEach(
-        (key, entry) ->
-            lines.add(
-                key
-                    + "="
-                    + (isSecret(key) ? "[hidden]" : entry.value)
-                    + " ("
-                    + entry.source
-                    + ")"));
+    entries.forEach((key, entry) ->
+        lines.add(
+            key + "=" + (isSecret(key) ? "[hidden]" : entry.value) + " (" + entry.source + ")"));
     return lines;
   }
 

@@ -57,12 +57,11 @@ public final class PropertiesEscapes {
   /** Returns the text of a properties file with these entries, in their order. */
   public static String format(Map<String, String> entries) {
     StringBuilder text = new StringBuilder();
-    entries.forEach(
-        (key, value) ->
-            text.append(escape(key).replaceAll("[ :=]", "\\\\$0"))
-                .append('=')
-                .append(escape(value))
-                .append('\n'));
+    entries.forEach((key, value) ->
+        text.append(escape(key).replaceAll("[ :=]", "\\\\$0"))
+            .append('=')
+            .append(escape(value))
+            .append('\n'));
     return text.toString();
   }
 

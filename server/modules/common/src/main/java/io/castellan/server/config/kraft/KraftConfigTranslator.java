@@ -226,12 +226,10 @@ final class KraftConfigTranslator {
     }
     List<String> zooKeeperKeys =
         settings.originals().keySet().stream()
-            .filter(
-                key ->
-                    isZooKeeperKey(key)
-                        || (broker.kraft() != null
-                            && (key.startsWith("password.encoder.")
-                                || NON_RAFT_KEYS.contains(key))))
+            .filter(key ->
+                isZooKeeperKey(key)
+                    || (broker.kraft() != null
+                        && (key.startsWith("password.encoder.") || NON_RAFT_KEYS.contains(key))))
             .toList();
     if (!zooKeeperKeys.isEmpty()) {
       withoutEffect.put(KeyEffect.ZOOKEEPER_MODE, zooKeeperKeys);

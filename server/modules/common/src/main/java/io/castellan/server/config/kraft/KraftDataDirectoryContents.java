@@ -257,18 +257,17 @@ public record KraftDataDirectoryContents(
    */
   public Map<Path, Uuid> directoryIds() {
     Map<Path, Uuid> ids = new LinkedHashMap<>();
-    contents.forEach(
-        (directory, meta) -> {
-          Uuid id = isRaft() ? directoryId(directory, meta) : null;
-          if (id != null) {
-            if (ids.containsValue(id)) {
-              throw new ConfigException(
-                  directory.resolve(KraftMetaProperties.FILE)
-                      + " has the same directory.id as another of this node's directories. If it is a copy, remove that line, and the next start adds a new id");
-            }
-            ids.put(directory, id);
-          }
-        });
+    contents.forEach((directory, meta) -> {
+      Uuid id = isRaft() ? directoryId(directory, meta) : null;
+      if (id != null) {
+        if (ids.containsValue(id)) {
+          throw new ConfigException(
+              directory.resolve(KraftMetaProperties.FILE)
+                  + " has the same directory.id as another of this node's directories. If it is a copy, remove that line, and the next start adds a new id");
+        }
+        ids.put(directory, id);
+      }
+    });
     return Collections.unmodifiableMap(ids);
   }
 

@@ -166,10 +166,9 @@ final class Log4j2File implements LoggingFile {
     }
     // Log4j fetches a ScriptFile's URL even if it will not run the script.
     if (node.getChildren()
-        .removeIf(
-            child ->
-                child.getType() != null
-                    && AbstractScript.class.isAssignableFrom(child.getType().getPluginClass()))) {
+        .removeIf(child ->
+            child.getType() != null
+                && AbstractScript.class.isAssignableFrom(child.getType().getPluginClass()))) {
       problems.accept(node.getName() + " is ignored, because scripts are off");
     }
     node.getChildren().forEach(child -> adapt(child, standIn));
@@ -203,9 +202,8 @@ final class Log4j2File implements LoggingFile {
     if (logger.getPropertyList() != null) {
       logger
           .getPropertyList()
-          .forEach(
-              property ->
-                  mdc.putValue(property.getName(), property.evaluate(config.getStrSubstitutor())));
+          .forEach(property ->
+              mdc.putValue(property.getName(), property.evaluate(config.getStrSubstitutor())));
     }
     return Log4jLogEvent.newBuilder()
         .setLoggerName(event.getLoggerName())

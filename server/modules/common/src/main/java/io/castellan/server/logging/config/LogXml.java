@@ -34,13 +34,12 @@ final class LogXml {
       factory.setXIncludeAware(xinclude);
       DocumentBuilder parser = factory.newDocumentBuilder();
       parser.setErrorHandler(new DefaultHandler());
-      parser.setEntityResolver(
-          (publicId, url) -> {
-            if (!LogConfigFinder.isLocalUrl(url)) {
-              throw new LogConfigException(file, 0, url + " is not a local file");
-            }
-            return null;
-          });
+      parser.setEntityResolver((publicId, url) -> {
+        if (!LogConfigFinder.isLocalUrl(url)) {
+          throw new LogConfigException(file, 0, url + " is not a local file");
+        }
+        return null;
+      });
       return parser
           .parse(new ByteArrayInputStream(bytes), file.toUri().toString())
           .getDocumentElement();

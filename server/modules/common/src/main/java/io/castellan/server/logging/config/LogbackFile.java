@@ -90,12 +90,11 @@ final class LogbackFile implements LoggingFile {
       Map<Object, Consumer<ILoggingEvent>> appenders = new LinkedHashMap<>();
       logger
           .iteratorForAppenders()
-          .forEachRemaining(
-              appender -> {
-                if (appender.isStarted()) {
-                  appenders.put(appender, appender::doAppend);
-                }
-              });
+          .forEachRemaining(appender -> {
+            if (appender.isStarted()) {
+              appenders.put(appender, appender::doAppend);
+            }
+          });
       entries.put(
           logger.equals(root) ? LoggerLevelManager.ROOT : logger.getName(),
           new LogOutputs.Entry(

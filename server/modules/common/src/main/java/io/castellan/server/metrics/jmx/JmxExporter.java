@@ -137,21 +137,19 @@ public final class JmxExporter implements AutoCloseable {
     var unused =
         registry
             .refresh()
-            .whenComplete(
-                (done, failure) -> {
-                  long nowMs = lane.clock().monotonicMs();
-                  refreshAtMs =
-                      nowMs + Math.max(REFRESH_MS, REFRESH_BACKOFF_FACTOR * (nowMs - startMs));
-                });
+            .whenComplete((done, failure) -> {
+              long nowMs = lane.clock().monotonicMs();
+              refreshAtMs =
+                  nowMs + Math.max(REFRESH_MS, REFRESH_BACKOFF_FACTOR * (nowMs - startMs));
+            });
   }
 
   /** Unregisters all MBeans. Must be called while the lane is still running. */
   @Override
   public void close() {
-    lane.execute(
-        () -> {
-          closed = true;
-          mbeans.clear();
-        });
+    lane.execute(() -> {
+      closed = true;
+      mbeans.clear();
+    });
   }
 }

@@ -70,19 +70,16 @@ final class MetricMBeanRegistrar<E> {
     Map<MetricLabels, E> current = set.entities();
     registrations
         .entrySet()
-        .removeIf(
-            entry -> {
-              boolean gone = !current.containsKey(entry.getKey());
-              if (gone) {
-                entry.getValue().names.forEach(mbeans::unregister);
-              }
-              return gone;
-            });
-    current.forEach(
-        (labels, entity) ->
-            registrations.computeIfAbsent(labels, key -> register(labels, entity, nowNanos))
-                    .entity =
-                entity);
+        .removeIf(entry -> {
+          boolean gone = !current.containsKey(entry.getKey());
+          if (gone) {
+            entry.getValue().names.forEach(mbeans::unregister);
+          }
+          return gone;
+        });
+    current.forEach((labels, entity) ->
+        registrations.computeIfAbsent(labels, key -> register(labels, entity, nowNanos)).entity =
+            entity);
     updatedBefore = true;
   }
 
@@ -108,22 +105,20 @@ final class MetricMBeanRegistrar<E> {
           return meter;
         };
     StringBuilder keyProperties = new StringBuilder();
-    labels.forEach(
-        (name, value) ->
-            keyProperties
-                .append(',')
-                .append(name)
-                .append('=')
-                .append(UNQUOTED.matcher(value).matches() ? value : ObjectName.quote(value)));
-    metricsByMBean.forEach(
-        (mbeanName, metrics) -> {
-          MetricAttributes attributes = new MetricAttributes(newMeter);
-          metrics.forEach(metric -> attributes.add(metric, () -> metric.read(registration.entity)));
-          ObjectName name = objectName(mbeanName + keyProperties);
-          registration.names.add(name);
-          mbeans.register(
-              name, new ReadOnlyMBean(metrics.get(0).descriptor().help(), attributes.toMap()));
-        });
+    labels.forEach((name, value) ->
+        keyProperties
+            .append(',')
+            .append(name)
+            .append('=')
+            .append(UNQUOTED.matcher(value).matches() ? value : ObjectName.quote(value)));
+    metricsByMBean.forEach((mbeanName, metrics) -> {
+      MetricAttributes attributes = new MetricAttributes(newMeter);
+      metrics.forEach(metric -> attributes.add(metric, () -> metric.read(registration.entity)));
+      ObjectName name = objectName(mbeanName + keyProperties);
+      registration.names.add(name);
+      mbeans.register(
+          name, new ReadOnlyMBean(metrics.get(0).descriptor().help(), attributes.toMap()));
+    });
     return registration;
   }
 

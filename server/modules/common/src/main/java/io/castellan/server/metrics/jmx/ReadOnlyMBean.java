@@ -63,15 +63,14 @@ final class ReadOnlyMBean implements DynamicMBean {
   public MBeanInfo getMBeanInfo() {
     MBeanAttributeInfo[] infos =
         attributes.entrySet().stream()
-            .map(
-                entry ->
-                    new MBeanAttributeInfo(
-                        entry.getKey(),
-                        entry.getValue().get().getClass().getName(),
-                        entry.getKey(),
-                        true,
-                        false,
-                        false))
+            .map(entry ->
+                new MBeanAttributeInfo(
+                    entry.getKey(),
+                    entry.getValue().get().getClass().getName(),
+                    entry.getKey(),
+                    true,
+                    false,
+                    false))
             .toArray(MBeanAttributeInfo[]::new);
     return new MBeanInfo(getClass().getName(), description, infos, null, null, null);
   }

@@ -65,15 +65,14 @@ public final class PrometheusEndpoint implements AutoCloseable {
   private void scrape(HttpCall request) {
     var unused =
         response()
-            .whenComplete(
-                (body, failure) -> {
-                  if (failure == null) {
-                    request.respondInChunks(PrometheusExposition.CONTENT_TYPE, body.chunks());
-                  } else {
-                    log.error("Failed to read the metrics for a Prometheus scrape", failure);
-                    request.respond(INTERNAL_SERVER_ERROR, null, "");
-                  }
-                });
+            .whenComplete((body, failure) -> {
+              if (failure == null) {
+                request.respondInChunks(PrometheusExposition.CONTENT_TYPE, body.chunks());
+              } else {
+                log.error("Failed to read the metrics for a Prometheus scrape", failure);
+                request.respond(INTERNAL_SERVER_ERROR, null, "");
+              }
+            });
   }
 
   /**

@@ -45,12 +45,11 @@ public final class PrometheusExposition {
   private static PrometheusWriter read(List<ServerMetricsReader> servers) {
     List<CompletableFuture<MetricsSnapshot>> reads =
         servers.stream()
-            .map(
-                server ->
-                    server
-                        .read()
-                        .orTimeout(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                        .exceptionally(PrometheusExposition::onReadFailure))
+            .map(server ->
+                server
+                    .read()
+                    .orTimeout(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                    .exceptionally(PrometheusExposition::onReadFailure))
             .toList();
     PrometheusWriter families = new PrometheusWriter();
     PrometheusConverter converter = new PrometheusConverter(families);

@@ -69,9 +69,8 @@ final class RangeDownload {
             throw S3Failure.permanent("the response did not end after its last byte");
           }
           ResponseInputStream<GetObjectResponse> body =
-              s3.getObject(
-                  request ->
-                      request.bucket(bucket).key(key).range("bytes=" + position + "-" + (end - 1)));
+              s3.getObject(request ->
+                  request.bucket(bucket).key(key).range("bytes=" + position + "-" + (end - 1)));
           long size = check(body.response());
           etag = body.response().eTag();
           copy(body);

@@ -104,11 +104,10 @@ final class SdkSession implements AutoCloseable {
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .putAuthScheme(new UnsignedUploads())
             .addPlugin(LegacyMd5Plugin.create())
-            .serviceConfiguration(
-                options ->
-                    options
-                        .chunkedEncodingEnabled(false)
-                        .expectContinueThresholdInBytes(CONTINUE_BYTES));
+            .serviceConfiguration(options ->
+                options
+                    .chunkedEncodingEnabled(false)
+                    .expectContinueThresholdInBytes(CONTINUE_BYTES));
     ClientOverrideConfiguration.Builder overrides =
         ClientOverrideConfiguration.builder().retryStrategy(AwsRetryStrategy.doNotRetry());
     HttpUrl url = config.endpoint;

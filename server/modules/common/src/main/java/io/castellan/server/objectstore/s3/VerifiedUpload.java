@@ -130,14 +130,13 @@ final class VerifiedUpload {
                 s3 -> {
                   acquire(0);
                   creations++;
-                  return s3.createMultipartUpload(
-                      request ->
-                          request
-                              .bucket(config.bucket)
-                              .key(key)
-                              .contentType(TYPE)
-                              .checksumAlgorithm(usesCrc ? ChecksumAlgorithm.CRC32 : null)
-                              .storageClass(storageClass));
+                  return s3.createMultipartUpload(request ->
+                      request
+                          .bucket(config.bucket)
+                          .key(key)
+                          .contentType(TYPE)
+                          .checksumAlgorithm(usesCrc ? ChecksumAlgorithm.CRC32 : null)
+                          .storageClass(storageClass));
                 })
             .uploadId();
     if (id == null || id.isEmpty()) {
@@ -236,13 +235,12 @@ final class VerifiedUpload {
           s3 -> {
             acquire(0);
             completions++;
-            return s3.completeMultipartUpload(
-                request ->
-                    request
-                        .bucket(config.bucket)
-                        .key(key)
-                        .uploadId(id)
-                        .multipartUpload(upload -> upload.parts(parts)));
+            return s3.completeMultipartUpload(request ->
+                request
+                    .bucket(config.bucket)
+                    .key(key)
+                    .uploadId(id)
+                    .multipartUpload(upload -> upload.parts(parts)));
           });
     } catch (S3Failure e) {
       if (completions == 1 || !S3Failure.hasCode(e, "NoSuchUpload")) {

@@ -151,7 +151,8 @@ class StrimziMechanismTest {
             """
             OAuthBearerLoginModule required oauth.jwks.endpoint.uri="http://127.0.0.1:1"
               oauth.check.issuer=false oauth.check.audience=false;
-            PlainLoginModule required oauth.check.audience=true oauth.client.id=kafka;""");
+            PlainLoginModule required oauth.check.audience=true oauth.client.id=kafka;\
+            """);
     ConfigException error =
         assertThrows(ConfigException.class, () -> new StrimziMechanism("PLAIN", both, true, clock));
     assertTrue(String.valueOf(error.getMessage()).contains("several login modules"));

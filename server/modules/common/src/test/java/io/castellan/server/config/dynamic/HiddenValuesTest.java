@@ -24,25 +24,23 @@ class HiddenValuesTest {
       delimiter = '|',
       textBlock =
           """
-      min.insync.replicas=2     | min.insync.replicas=1      |                       | delete min.insync.replicas --all-brokers
-      min.insync.replicas=2     | min.insync.replicas=02     |                       |
-      num.partitions=2          | min.insync.replicas=1      |                       |
-      min.insync.replicas=2     | min.insync.replicas=1      | min.insync.replicas=2 |
-      min.insync.replicas=2     | min.insync.replicas=2      | min.insync.replicas=3 | delete min.insync.replicas --broker 7
-      max.connections=20        | max.connections=30         | max.connections=40    | delete max.connections --broker 7;delete max.connections --all-brokers
-      log.retention.hours=2     | log.retention.ms=1000      |                       | delete log.retention.ms --all-brokers
-      log.retention.hours=2     | log.retention.ms=7200000   |                       |
-      log.retention.minutes=-1  | log.retention.ms=-1        |                       |
-      log.roll.hours=1          |                            | log.roll.ms=5         | delete log.roll.ms --broker 7
-      """)
+          min.insync.replicas=2     | min.insync.replicas=1      |                       | delete min.insync.replicas --all-brokers
+          min.insync.replicas=2     | min.insync.replicas=02     |                       |
+          num.partitions=2          | min.insync.replicas=1      |                       |
+          min.insync.replicas=2     | min.insync.replicas=1      | min.insync.replicas=2 |
+          min.insync.replicas=2     | min.insync.replicas=2      | min.insync.replicas=3 | delete min.insync.replicas --broker 7
+          max.connections=20        | max.connections=30         | max.connections=40    | delete max.connections --broker 7;delete max.connections --all-brokers
+          log.retention.hours=2     | log.retention.ms=1000      |                       | delete log.retention.ms --all-brokers
+          log.retention.hours=2     | log.retention.ms=7200000   |                       |
+          log.retention.minutes=-1  | log.retention.ms=-1        |                       |
+          log.roll.hours=1          |                            | log.roll.ms=5         | delete log.roll.ms --broker 7
+          """)
   void namesWhatOverridesTheFile(String file, String defaults, String own, String expected) {
     assertEquals(
         Objects.toString(expected, ""),
         hidden.newWarnings(layers(file, defaults, own), false, "B", false).stream()
-            .map(
-                warning ->
-                    warning.replaceFirst(
-                        ".* Run: castellan config (.*) --bootstrap-server B", "$1"))
+            .map(warning ->
+                warning.replaceFirst(".* Run: castellan config (.*) --bootstrap-server B", "$1"))
             .collect(Collectors.joining(";")));
   }
 

@@ -50,14 +50,13 @@ final class ScriptedServer implements AutoCloseable {
 
   ScriptedServer(ServerSocket listener) {
     this.listener = listener;
-    start(
-        () -> {
-          while (true) {
-            Socket socket = listener.accept();
-            connections.add(socket);
-            start(() -> serve(socket));
-          }
-        });
+    start(() -> {
+      while (true) {
+        Socket socket = listener.accept();
+        connections.add(socket);
+        start(() -> serve(socket));
+      }
+    });
   }
 
   private static ServerSocket plainListener() {

@@ -113,9 +113,8 @@ public final class SimulatedDiskChangeHistory {
   synchronized void onRename(Path from, Path to) {
     record(new SimulatedDiskOperation.Rename(parent(from), name(from), parent(to), name(to)));
     paths.values().removeIf(to::equals);
-    paths.replaceAll(
-        (node, path) ->
-            path.startsWith(from) ? to.resolve(from.relativize(path)).normalize() : path);
+    paths.replaceAll((node, path) ->
+        path.startsWith(from) ? to.resolve(from.relativize(path)).normalize() : path);
   }
 
   synchronized void onWrite(int file, long position, byte[] bytes) {

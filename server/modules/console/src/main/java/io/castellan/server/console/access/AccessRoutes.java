@@ -32,9 +32,8 @@ public final class AccessRoutes {
     routes
         .action("POST", "/access/acls", "Create ACLs", NewAcls.class, AclAdminActions::create)
         .describedAs(input -> "Create ACL " + input.describe())
-        .confirm(
-            input ->
-                input.permission() == AclBinding.Permission.DENY ? AclOperations.DENIAL_RISK : null)
+        .confirm(input ->
+            input.permission() == AclBinding.Permission.DENY ? AclOperations.DENIAL_RISK : null)
         .thenShow(input -> ACLS);
     routes
         .action(
@@ -73,10 +72,9 @@ public final class AccessRoutes {
             ScramUsers::delete)
         .describedAs(
             input -> "Delete the " + input.mechanism() + " credential of user " + input.name())
-        .confirm(
-            input ->
-                "The user can no longer authenticate with this mechanism. Its open connections,"
-                    + " ACLs and quotas remain.")
+        .confirm(input ->
+            "The user can no longer authenticate with this mechanism. Its open connections,"
+                + " ACLs and quotas remain.")
         .thenShow(input -> USERS);
   }
 
@@ -92,11 +90,10 @@ public final class AccessRoutes {
     routes
         .action(
             "PUT", QUOTAS, "Set a client quota", ClientQuotas.QuotaChange.class, ClientQuotas::set)
-        .describedAs(
-            input ->
-                "Set %s of %s to %s"
-                    .formatted(
-                        input.key(), input.quota().entity().describe(), input.quota().plainValue()))
+        .describedAs(input ->
+            "Set %s of %s to %s"
+                .formatted(
+                    input.key(), input.quota().entity().describe(), input.quota().plainValue()))
         .confirm(input -> input.quota().entity().hasDefault() ? QuotaOperations.DEFAULT_RISK : null)
         .thenShow(input -> QUOTAS);
     routes

@@ -43,10 +43,9 @@ public record AclList(
     String text = Objects.requireNonNullElse(input.search(), "").strip().toLowerCase(Locale.ROOT);
     List<AclBinding> acls =
         all.orElse(List.of()).stream()
-            .filter(
-                acl ->
-                    Stream.of(acl.principal(), acl.resourceName(), acl.host())
-                        .anyMatch(field -> field.toLowerCase(Locale.ROOT).contains(text)))
+            .filter(acl ->
+                Stream.of(acl.principal(), acl.resourceName(), acl.host())
+                    .anyMatch(field -> field.toLowerCase(Locale.ROOT).contains(text)))
             .toList();
     return new AclList(
         all.isPresent(), ListPage.of(acls, input.page(), input.pageSize()), List.copyOf(warnings));

@@ -136,11 +136,10 @@ public final class AdminRoutes {
             Policy.class,
             (session, policy) -> setPolicy(api.apply(session), policy))
         .describedAs(policy -> "Set policy " + policy.id())
-        .confirm(
-            policy ->
-                "It applies at once to what matches "
-                    + policy.pattern()
-                    + ". A TTL or a length limit deletes messages.")
+        .confirm(policy ->
+            "It applies at once to what matches "
+                + policy.pattern()
+                + ". A TTL or a length limit deletes messages.")
         .thenShow(policy -> POLICIES);
     routes
         .action(

@@ -74,10 +74,8 @@ public record AmqpChart(
       }
     }
     List<MetricChartData.Series> series = new ArrayList<>();
-    lines.forEach(
-        (label, points) ->
-            series.add(
-                new MetricChartData.Series(label, timesMs.stream().map(points::get).toList())));
+    lines.forEach((label, points) ->
+        series.add(new MetricChartData.Series(label, timesMs.stream().map(points::get).toList())));
     // The server's clock may be ahead of the console's.
     long toMs = Math.max(System.currentTimeMillis(), timesMs.isEmpty() ? 0 : timesMs.last() + 1);
     return new MetricChartData(
@@ -139,13 +137,12 @@ public record AmqpChart(
   /** A counter falls when its node restarts or one of its queues is deleted, which leaves a gap. */
   private static Map<Long, Double> rates(TreeMap<Long, Double> counts) {
     Map<Long, Double> rates = new HashMap<>();
-    counts.forEach(
-        (timeMs, count) -> {
-          Map.Entry<Long, Double> previous = counts.lowerEntry(timeMs);
-          if (previous != null && count >= previous.getValue()) {
-            rates.put(timeMs, (count - previous.getValue()) * 1000 / (timeMs - previous.getKey()));
-          }
-        });
+    counts.forEach((timeMs, count) -> {
+      Map.Entry<Long, Double> previous = counts.lowerEntry(timeMs);
+      if (previous != null && count >= previous.getValue()) {
+        rates.put(timeMs, (count - previous.getValue()) * 1000 / (timeMs - previous.getKey()));
+      }
+    });
     return rates;
   }
 }

@@ -139,9 +139,8 @@ public final class ConnectionPageRoutes {
             Name.class,
             (session, input) -> close(api.apply(session), input.name()))
         .describedAs(input -> "Close connection " + input.name())
-        .confirm(
-            input ->
-                "Its unacknowledged messages are requeued, and its exclusive queues are deleted.")
+        .confirm(input ->
+            "Its unacknowledged messages are requeued, and its exclusive queues are deleted.")
         .thenShow(input -> CONNECTIONS);
   }
 

@@ -63,9 +63,8 @@ public final class DefinitionsPageRoutes {
               return "Imported the " + file + ".";
             })
         .describedAs(file -> "Import " + file)
-        .confirm(
-            file ->
-                "Users, permissions, policies and shovels of the same names are replaced. Nothing is deleted.")
+        .confirm(file ->
+            "Users, permissions, policies and shovels of the same names are replaced. Nothing is deleted.")
         .thenShow(file -> DEFINITIONS);
   }
 

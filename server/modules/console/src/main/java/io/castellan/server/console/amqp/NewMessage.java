@@ -85,15 +85,14 @@ public record NewMessage(
     if (!headers.isEmpty()) {
       typed.put("headers", FieldTables.parse(headers));
     }
-    properties.forEach(
-        (name, text) ->
-            typed.put(
-                name,
-                switch (name) {
-                  case "priority" -> wholeNumber(name, text, 255);
-                  case "timestamp" -> wholeNumber(name, text, Long.MAX_VALUE);
-                  default -> textProperty(name, text);
-                }));
+    properties.forEach((name, text) ->
+        typed.put(
+            name,
+            switch (name) {
+              case "priority" -> wholeNumber(name, text, 255);
+              case "timestamp" -> wholeNumber(name, text, Long.MAX_VALUE);
+              default -> textProperty(name, text);
+            }));
     return typed;
   }
 

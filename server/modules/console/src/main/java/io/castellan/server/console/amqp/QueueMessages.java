@@ -62,9 +62,8 @@ public record QueueMessages(
       Death death =
           headers.get("x-death").stream()
               .findFirst()
-              .map(
-                  entry ->
-                      new Death(entry.text("queue"), entry.text("reason"), entry.number("count")))
+              .map(entry ->
+                  new Death(entry.text("queue"), entry.text("reason"), entry.number("count")))
               .orElse(null);
       String payload = message.text("payload");
       byte[] body =

@@ -112,12 +112,11 @@ public final class QueuePageRoutes {
             "Move dead letters back to the queues that they came from",
             QueueMessages.Move.class,
             (session, input) -> QueueMessages.moveBack(api.apply(session), input))
-        .describedAs(
-            input ->
-                "Move up to "
-                    + count(input.count(), "dead letter")
-                    + " out of queue "
-                    + new AmqpName(input.vhost(), input.name()))
+        .describedAs(input ->
+            "Move up to "
+                + count(input.count(), "dead letter")
+                + " out of queue "
+                + new AmqpName(input.vhost(), input.name()))
         .confirm(
             input -> "Each goes back to the queue that dead-lettered it, and is delivered again.")
         .thenShow(input -> new AmqpName(input.vhost(), input.name()).url(messages));

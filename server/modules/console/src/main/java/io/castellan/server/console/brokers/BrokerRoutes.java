@@ -72,20 +72,18 @@ public final class BrokerRoutes {
             ReassignmentAdminActions.PlanExecution.class,
             translated(
                 (session, input) -> ReassignmentAdminActions.execute(session, input, shown, run)))
-        .describedAs(
-            input -> {
-              String purpose = input.goal().purpose();
-              return Character.toUpperCase(purpose.charAt(0)) + purpose.substring(1);
-            })
-        .confirm(
-            input ->
-                input.topic() != null
-                    ? "New replicas copy their whole partition. Replicas that are removed are deleted from their brokers, so fewer failures can be tolerated."
-                    : "Each replica that moves is deleted from its old broker once the new one is in"
-                        + " sync."
-                        + (input.throttleMibPerSecond() == null
-                            ? " Without a throttle, the copying can slow down producers and consumers."
-                            : ""))
+        .describedAs(input -> {
+          String purpose = input.goal().purpose();
+          return Character.toUpperCase(purpose.charAt(0)) + purpose.substring(1);
+        })
+        .confirm(input ->
+            input.topic() != null
+                ? "New replicas copy their whole partition. Replicas that are removed are deleted from their brokers, so fewer failures can be tolerated."
+                : "Each replica that moves is deleted from its old broker once the new one is in"
+                    + " sync."
+                    + (input.throttleMibPerSecond() == null
+                        ? " Without a throttle, the copying can slow down producers and consumers."
+                        : ""))
         .thenShow(input -> REASSIGNMENTS);
     routes
         .action(
@@ -94,10 +92,9 @@ public final class BrokerRoutes {
             "Cancel all reassignments",
             NoParameters.class,
             translated(ReassignmentAdminActions::cancel))
-        .confirm(
-            input ->
-                "Partitions that are still moving return to their old replicas, and the throttle is"
-                    + " removed. Completed moves stay.")
+        .confirm(input ->
+            "Partitions that are still moving return to their old replicas, and the throttle is"
+                + " removed. Completed moves stay.")
         .thenShow(input -> REASSIGNMENTS);
     routes
         .action(
@@ -116,10 +113,9 @@ public final class BrokerRoutes {
             "Remove the replication throttle",
             NoParameters.class,
             translated(ReassignmentAdminActions::removeThrottle))
-        .confirm(
-            input ->
-                "The throttle is removed from all running brokers and all topics, whichever tool"
-                    + " set it. Replicas then copy at full speed.")
+        .confirm(input ->
+            "The throttle is removed from all running brokers and all topics, whichever tool"
+                + " set it. Replicas then copy at full speed.")
         .thenShow(input -> REASSIGNMENTS);
   }
 

@@ -65,33 +65,29 @@ record ClusterReplicaAssignment(
   /** Returns a planner's input that needs no permission on the cluster. */
   ClusterLoad withoutSizes() {
     ClusterLoad load = new ClusterLoad(new TreeMap<>(), new TreeMap<>());
-    liveBrokers.forEach(
-        (id, broker) ->
-            load.brokers()
-                .put(
-                    id, new ClusterLoad.Broker(id, broker.rack(), true, 0, ClusterLoad.UNLIMITED)));
-    partitions.forEach(
-        (id, p) ->
-            load.partitions()
-                .put(
-                    id,
-                    new ClusterLoad.Partition(
-                        p.replicaNodes(), p.leaderId(), p.isrNodes(), 0, 0, p.leaderId() < 0)));
+    liveBrokers.forEach((id, broker) ->
+        load.brokers()
+            .put(id, new ClusterLoad.Broker(id, broker.rack(), true, 0, ClusterLoad.UNLIMITED)));
+    partitions.forEach((id, p) ->
+        load.partitions()
+            .put(
+                id,
+                new ClusterLoad.Partition(
+                    p.replicaNodes(), p.leaderId(), p.isrNodes(), 0, 0, p.leaderId() < 0)));
     return load;
   }
 
   /** Returns the partitions whose preferred leader is in sync but is not the leader. */
   List<PartitionId> electablePartitions() {
     List<PartitionId> electable = new ArrayList<>();
-    partitions.forEach(
-        (id, partition) -> {
-          int preferred = partition.replicaNodes().get(0);
-          if (partition.leaderId() != preferred
-              && partition.isrNodes().contains(preferred)
-              && liveBrokers.containsKey(preferred)) {
-            electable.add(id);
-          }
-        });
+    partitions.forEach((id, partition) -> {
+      int preferred = partition.replicaNodes().get(0);
+      if (partition.leaderId() != preferred
+          && partition.isrNodes().contains(preferred)
+          && liveBrokers.containsKey(preferred)) {
+        electable.add(id);
+      }
+    });
     return electable;
   }
 

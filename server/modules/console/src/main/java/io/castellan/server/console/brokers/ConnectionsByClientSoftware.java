@@ -71,13 +71,9 @@ public record ConnectionsByClientSoftware(
                     Collectors.summingInt(row -> Integer.parseInt(row[3]))))
             .entrySet()
             .stream()
-            .map(
-                row ->
-                    new ClientSoftware(
-                        row.getKey().get(0),
-                        row.getKey().get(1),
-                        row.getKey().get(2),
-                        row.getValue()))
+            .map(row ->
+                new ClientSoftware(
+                    row.getKey().get(0), row.getKey().get(1), row.getKey().get(2), row.getValue()))
             .sorted(
                 Comparator.comparingInt(ClientSoftware::connections)
                     .reversed()

@@ -202,23 +202,22 @@ public record ReassignmentPlan(
     List<BrokerChange> changes = new ArrayList<>();
     cluster
         .shares()
-        .forEach(
-            (id, before) -> {
-              ClusterLoad.Broker broker = cluster.brokers().get(id);
-              ClusterLoad.Share after = planned.getOrDefault(id, ClusterLoad.Share.NONE);
-              changes.add(
-                  new BrokerChange(
-                      id,
-                      broker == null ? null : broker.rack(),
-                      before.replicas(),
-                      after.replicas(),
-                      before.leaders(),
-                      after.leaders(),
-                      before.bytes(),
-                      after.bytes(),
-                      before.bytesPerSecond(),
-                      after.bytesPerSecond()));
-            });
+        .forEach((id, before) -> {
+          ClusterLoad.Broker broker = cluster.brokers().get(id);
+          ClusterLoad.Share after = planned.getOrDefault(id, ClusterLoad.Share.NONE);
+          changes.add(
+              new BrokerChange(
+                  id,
+                  broker == null ? null : broker.rack(),
+                  before.replicas(),
+                  after.replicas(),
+                  before.leaders(),
+                  after.leaders(),
+                  before.bytes(),
+                  after.bytes(),
+                  before.bytesPerSecond(),
+                  after.bytesPerSecond()));
+        });
     return changes;
   }
 }

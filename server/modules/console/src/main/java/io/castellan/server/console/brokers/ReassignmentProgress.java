@@ -66,9 +66,8 @@ public record ReassignmentProgress(
     Map<Integer, Map<PartitionId, Long>> sizesByBroker = new HashMap<>();
     usage
         .byBroker()
-        .forEach(
-            (id, directories) ->
-                sizesByBroker.put(id, new LogDirUsage(Map.of(id, directories)).partitionSizes()));
+        .forEach((id, directories) ->
+            sizesByBroker.put(id, new LogDirUsage(Map.of(id, directories)).partitionSizes()));
 
     List<OngoingMove> ongoing = new ArrayList<>();
     for (Move move : moves) {

@@ -74,16 +74,15 @@ public record ReassignmentThrottle(
     List<BrokerRate> rates = new ArrayList<>();
     kafka
         .sendToEach(calls, onFailure)
-        .forEach(
-            (id, config) -> {
-              if (config.error().failed()) {
-                onFailure.accept(config.error().describe("read replication throttles"));
-              }
-              List<DescribedConfig.Entry> set = config.own();
-              if (!set.isEmpty()) {
-                rates.add(new BrokerRate(id, lowestRate(set)));
-              }
-            });
+        .forEach((id, config) -> {
+          if (config.error().failed()) {
+            onFailure.accept(config.error().describe("read replication throttles"));
+          }
+          List<DescribedConfig.Entry> set = config.own();
+          if (!set.isEmpty()) {
+            rates.add(new BrokerRate(id, lowestRate(set)));
+          }
+        });
     return rates;
   }
 
@@ -111,19 +110,16 @@ public record ReassignmentThrottle(
     }
     involved.retainAll(liveBrokers);
     Map<String, List<String>> lists = new TreeMap<>();
-    byTopic.forEach(
-        (topic, ofTopic) ->
-            lists.put(
-                topic,
-                List.of(replicaList(ofTopic, Move::from), replicaList(ofTopic, Move::adding))));
+    byTopic.forEach((topic, ofTopic) ->
+        lists.put(
+            topic, List.of(replicaList(ofTopic, Move::from), replicaList(ofTopic, Move::adding))));
     alter(kafka, lists, involved, Long.toString(bytesPerSecond));
   }
 
   private static String replicaList(List<Move> moves, Function<Move, List<Integer>> brokerIds) {
     return moves.stream()
-        .flatMap(
-            move ->
-                brokerIds.apply(move).stream().map(id -> move.partition().partition() + ":" + id))
+        .flatMap(move ->
+            brokerIds.apply(move).stream().map(id -> move.partition().partition() + ":" + id))
         .sorted()
         .collect(Collectors.joining(","));
   }

@@ -81,10 +81,9 @@ final class ReplicationPlan {
                 cluster, input.topic(), Math.min(RECOMMENDED_REPLICAS, cluster.brokers().size()))
             .stream()
             .filter(move -> !move.adding().isEmpty())
-            .map(
-                move ->
-                    "  {\"topic\": \"%s\", \"partition\": %s, \"replicas\": %s}"
-                        .formatted(topic, move.partition().partition(), move.to()))
+            .map(move ->
+                "  {\"topic\": \"%s\", \"partition\": %s, \"replicas\": %s}"
+                    .formatted(topic, move.partition().partition(), move.to()))
             .collect(Collectors.joining(",\n", "{\"version\": 1, \"partitions\": [\n", "\n]}\n"));
     return new FileDownloadResponse(
         topic + ".json", "application/json", json.getBytes(StandardCharsets.UTF_8));

@@ -84,15 +84,11 @@ public final class ConnectRoutes {
                     input.connector(),
                     "/restart?includeTasks=true&onlyFailed=" + input.onlyFailed(),
                     input.onlyFailed() ? "restart what has failed in" : "restart"))
-        .describedAs(
-            input ->
-                (input.onlyFailed()
-                        ? "Restart what has failed in connector "
-                        : "Restart connector ")
-                    + input.connector())
-        .confirm(
-            input ->
-                input.onlyFailed() ? null : "All its tasks stop and start again. " + REDELIVERY)
+        .describedAs(input ->
+            (input.onlyFailed() ? "Restart what has failed in connector " : "Restart connector ")
+                + input.connector())
+        .confirm(input ->
+            input.onlyFailed() ? null : "All its tasks stop and start again. " + REDELIVERY)
         .thenShow(input -> ConnectClient.path(input.connector()));
     routes
         .action(

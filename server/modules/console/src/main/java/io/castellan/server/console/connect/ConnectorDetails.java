@@ -37,11 +37,8 @@ public record ConnectorDetails(
           ? null
           : trace
               .lines()
-              .reduce(
-                  (cause, line) ->
-                      line.startsWith("Caused by: ")
-                          ? line.substring("Caused by: ".length())
-                          : cause)
+              .reduce((cause, line) ->
+                  line.startsWith("Caused by: ") ? line.substring("Caused by: ".length()) : cause)
               .orElse("");
     }
   }

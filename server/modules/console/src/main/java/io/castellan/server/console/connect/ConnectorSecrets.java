@@ -44,30 +44,26 @@ final class ConnectorSecrets {
    * @param passwordKeys the keys that the plugin declares as passwords; null if that is not known
    */
   ConnectorSecrets(Map<String, String> config, @Nullable Set<String> passwordKeys) {
-    config.forEach(
-        (key, value) -> {
-          List<String> embedded =
-              EMBEDDED
-                  .matcher(value)
-                  .results()
-                  .map(
-                      match ->
-                          match
-                              .group(match.group(1) != null ? 1 : 2)
-                              .replaceAll("^[\"']|[\"']$", ""))
-                  .toList();
-          boolean isSecret =
-              !embedded.isEmpty()
-                  || SECRET_KEY.matcher(key).find()
-                  || (passwordKeys == null
-                      ? !FRAMEWORK_KEY.matcher(key).matches()
-                      : passwordKeys.contains(key));
-          shown.put(key, isSecret ? HIDDEN : value);
-          if (isSecret) {
-            secrets.add(value.strip());
-            secrets.addAll(embedded);
-          }
-        });
+    config.forEach((key, value) -> {
+      List<String> embedded =
+          EMBEDDED
+              .matcher(value)
+              .results()
+              .map(match ->
+                  match.group(match.group(1) != null ? 1 : 2).replaceAll("^[\"']|[\"']$", ""))
+              .toList();
+      boolean isSecret =
+          !embedded.isEmpty()
+              || SECRET_KEY.matcher(key).find()
+              || (passwordKeys == null
+                  ? !FRAMEWORK_KEY.matcher(key).matches()
+                  : passwordKeys.contains(key));
+      shown.put(key, isSecret ? HIDDEN : value);
+      if (isSecret) {
+        secrets.add(value.strip());
+        secrets.addAll(embedded);
+      }
+    });
     secrets.sort(Comparator.comparingInt(String::length).reversed());
   }
 
@@ -89,14 +85,13 @@ final class ConnectorSecrets {
     // A config provider's secret is not in the config, but an error may quote a URL that has it.
     return EMBEDDED
         .matcher(result)
-        .replaceAll(
-            match -> {
-              int group = match.group(1) != null ? 1 : 2;
-              String whole = match.group();
-              return Matcher.quoteReplacement(
-                  whole.substring(0, match.start(group) - match.start())
-                      + HIDDEN
-                      + whole.substring(match.end(group) - match.start()));
-            });
+        .replaceAll(match -> {
+          int group = match.group(1) != null ? 1 : 2;
+          String whole = match.group();
+          return Matcher.quoteReplacement(
+              whole.substring(0, match.start(group) - match.start())
+                  + HIDDEN
+                  + whole.substring(match.end(group) - match.start()));
+        });
   }
 }

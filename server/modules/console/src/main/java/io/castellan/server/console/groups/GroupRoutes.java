@@ -50,16 +50,14 @@ public final class GroupRoutes {
             "Set the offsets of a group that has no members",
             GroupActions.NewOffsets.class,
             (session, input) -> GroupActions.setOffsets(stores, session, input))
-        .describedAs(
-            input ->
-                "Reset the offsets of "
-                    + describe(input.address())
-                    + " in "
-                    + NumberAndTimeFormatter.count(input.offsets().size(), "partition"))
-        .confirm(
-            input ->
-                "The group's consumers will skip records or process them again. The current offsets"
-                    + " are not kept.")
+        .describedAs(input ->
+            "Reset the offsets of "
+                + describe(input.address())
+                + " in "
+                + NumberAndTimeFormatter.count(input.offsets().size(), "partition"))
+        .confirm(input ->
+            "The group's consumers will skip records or process them again. The current offsets"
+                + " are not kept.")
         .thenShow(input -> input.address().url());
     routes
         .action(
@@ -70,9 +68,8 @@ public final class GroupRoutes {
             (session, input) -> GroupActions.deleteOffsets(stores, session, input))
         .describedAs(
             input -> "Delete the offsets of " + describe(input.address()) + " in " + input.topic())
-        .confirm(
-            input ->
-                "If the group consumes this topic again, it starts where auto.offset.reset says. Its offsets in other topics stay.")
+        .confirm(input ->
+            "If the group consumes this topic again, it starts where auto.offset.reset says. Its offsets in other topics stay.")
         // A coordinator may remove a group with its last offsets, so its page might be gone.
         .thenShow(input -> "/groups");
     routes
@@ -83,10 +80,9 @@ public final class GroupRoutes {
             GroupUrlParameters.class,
             (session, input) -> GroupActions.delete(stores, session, input))
         .describedAs(input -> "Delete " + describe(input))
-        .confirm(
-            input ->
-                "Its offsets are deleted. Consumers that use this group id later start where"
-                    + " auto.offset.reset says.")
+        .confirm(input ->
+            "Its offsets are deleted. Consumers that use this group id later start where"
+                + " auto.offset.reset says.")
         .thenShow(input -> "/groups");
   }
 

@@ -101,11 +101,9 @@ final class ClusterMetricSampler {
     Map<String, PartitionTrafficEstimator.Rate> consumedByTopic = new TreeMap<>();
     consumed
         .values()
-        .forEach(
-            topics ->
-                topics.forEach(
-                    (topic, rate) ->
-                        consumedByTopic.merge(topic, rate, PartitionTrafficEstimator.Rate::plus)));
+        .forEach(topics ->
+            topics.forEach((topic, rate) ->
+                consumedByTopic.merge(topic, rate, PartitionTrafficEstimator.Rate::plus)));
     PartitionTrafficEstimator.Rate totalOut =
         consumedByTopic.values().stream()
             .reduce(PartitionTrafficEstimator.Rate.ZERO, PartitionTrafficEstimator.Rate::plus);
@@ -166,13 +164,12 @@ final class ClusterMetricSampler {
 
   private static void putLags(
       Map<TimeSeriesKey, Float> values, Map<String, Map<String, Long>> lags) {
-    lags.forEach(
-        (group, topics) -> {
-          if (group.length() <= MAX_GROUP_ID_LENGTH) {
-            topics.forEach(
-                (topic, lag) -> values.put(TimeSeriesKey.ofLag(group, topic), lag.floatValue()));
-          }
-        });
+    lags.forEach((group, topics) -> {
+      if (group.length() <= MAX_GROUP_ID_LENGTH) {
+        topics.forEach(
+            (topic, lag) -> values.put(TimeSeriesKey.ofLag(group, topic), lag.floatValue()));
+      }
+    });
   }
 
   /** Returns the records per second, by group and then by topic. */
@@ -180,18 +177,13 @@ final class ClusterMetricSampler {
       Map<TimeSeriesKey, Float> values,
       Map<String, Map<String, PartitionTrafficEstimator.Rate>> consumed) {
     Map<String, Map<String, Double>> records = new HashMap<>();
-    consumed.forEach(
-        (group, topics) ->
-            topics.forEach(
-                (topic, rate) -> {
-                  records.computeIfAbsent(group, id -> new HashMap<>()).put(topic, rate.records());
-                  if (group.length() <= MAX_GROUP_ID_LENGTH) {
-                    put(
-                        values,
-                        new TimeSeriesKey(Measure.RECORDS_OUT, group, topic),
-                        rate.records());
-                  }
-                }));
+    consumed.forEach((group, topics) ->
+        topics.forEach((topic, rate) -> {
+          records.computeIfAbsent(group, id -> new HashMap<>()).put(topic, rate.records());
+          if (group.length() <= MAX_GROUP_ID_LENGTH) {
+            put(values, new TimeSeriesKey(Measure.RECORDS_OUT, group, topic), rate.records());
+          }
+        }));
     return records;
   }
 
@@ -207,15 +199,14 @@ final class ClusterMetricSampler {
     sizes.forEach((id, size) -> topicSizes.merge(id.topic(), size.doubleValue(), Double::sum));
     rates.entrySet().stream()
         .sorted(Comparator.comparingDouble(topic -> -topic.getValue().records()))
-        .forEachOrdered(
-            topic -> {
-              String name = topic.getKey();
-              putRate(values, name, topic.getValue());
-              put(
-                  values,
-                  TimeSeriesKey.of(Measure.SIZE, name),
-                  topicSizes.getOrDefault(name, Double.NaN));
-            });
+        .forEachOrdered(topic -> {
+          String name = topic.getKey();
+          putRate(values, name, topic.getValue());
+          put(
+              values,
+              TimeSeriesKey.of(Measure.SIZE, name),
+              topicSizes.getOrDefault(name, Double.NaN));
+        });
   }
 
   private static void putRate(

@@ -75,16 +75,14 @@ final class DownsampledHistory {
         selections.stream().collect(Collectors.groupingBy(selection -> shardOf(selection.key())));
     MetricSampleTable result = new MetricSampleTable();
     if (fromMs < toMs) {
-      entries.read(
-          map -> {
-            for (long start = tier.blockStartMs(fromMs); start < toMs; start += tier.blockMs) {
-              for (Map.Entry<Integer, List<ChartLineDefinition>> shard : byShard.entrySet()) {
-                MetricSampleTable block =
-                    decode(map.get(new Block(tier, start, shard.getKey()).key()));
-                result.appendRows(block.sum(shard.getValue()), fromMs, toMs);
-              }
-            }
-          });
+      entries.read(map -> {
+        for (long start = tier.blockStartMs(fromMs); start < toMs; start += tier.blockMs) {
+          for (Map.Entry<Integer, List<ChartLineDefinition>> shard : byShard.entrySet()) {
+            MetricSampleTable block = decode(map.get(new Block(tier, start, shard.getKey()).key()));
+            result.appendRows(block.sum(shard.getValue()), fromMs, toMs);
+          }
+        }
+      });
     }
     return result;
   }
@@ -99,29 +97,28 @@ final class DownsampledHistory {
    */
   void add(MetricSampleTable samples, long nowMs, long maxBytes) throws IOException {
     Set<Block> changed = blocksOf(samples);
-    entries.replace(
-        (current, next) -> {
-          Set<Block> all = new HashSet<>(changed);
-          current.keySet().forEach(key -> all.add(Block.parse(key)));
-          List<Block> youngestFirst =
-              all.stream()
-                  .filter(block -> relativeAge(block, nowMs) < 1)
-                  .sorted(Comparator.comparingDouble(block -> relativeAge(block, nowMs)))
-                  .toList();
-          long bytes = 0;
-          for (Block block : youngestFirst) {
-            byte[] stored = current.get(block.key());
-            byte[] entry =
-                changed.contains(block)
-                    ? encode(merge(block, decode(stored), samples))
-                    : Objects.requireNonNull(stored);
-            bytes += entry.length + ENTRY_OVERHEAD_BYTES;
-            if (bytes > maxBytes) {
-              break;
-            }
-            next.put(block.key(), entry);
-          }
-        });
+    entries.replace((current, next) -> {
+      Set<Block> all = new HashSet<>(changed);
+      current.keySet().forEach(key -> all.add(Block.parse(key)));
+      List<Block> youngestFirst =
+          all.stream()
+              .filter(block -> relativeAge(block, nowMs) < 1)
+              .sorted(Comparator.comparingDouble(block -> relativeAge(block, nowMs)))
+              .toList();
+      long bytes = 0;
+      for (Block block : youngestFirst) {
+        byte[] stored = current.get(block.key());
+        byte[] entry =
+            changed.contains(block)
+                ? encode(merge(block, decode(stored), samples))
+                : Objects.requireNonNull(stored);
+        bytes += entry.length + ENTRY_OVERHEAD_BYTES;
+        if (bytes > maxBytes) {
+          break;
+        }
+        next.put(block.key(), entry);
+      }
+    });
   }
 
   private static Set<Block> blocksOf(MetricSampleTable samples) {

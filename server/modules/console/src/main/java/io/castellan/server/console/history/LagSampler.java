@@ -57,22 +57,21 @@ final class LagSampler {
           current.put(progress.group(), activityOf(progress, nowMs));
           progress
               .positions()
-              .forEach(
-                  (partition, position) -> {
-                    Long start = startOffsets.get(partition);
-                    if (start != null) {
-                      LogRange log = new LogRange(start, traffic.endOffset(partition));
-                      consumption.add(
-                          progress.group(),
-                          partition,
-                          position,
-                          log,
-                          traffic.bytesPerRecord(
-                              partition, localStarts.getOrDefault(partition, start)));
-                      lags.computeIfAbsent(progress.group(), id -> new TreeMap<>())
-                          .merge(partition.topic(), position.lag(log), Long::sum);
-                    }
-                  });
+              .forEach((partition, position) -> {
+                Long start = startOffsets.get(partition);
+                if (start != null) {
+                  LogRange log = new LogRange(start, traffic.endOffset(partition));
+                  consumption.add(
+                      progress.group(),
+                      partition,
+                      position,
+                      log,
+                      traffic.bytesPerRecord(
+                          partition, localStarts.getOrDefault(partition, start)));
+                  lags.computeIfAbsent(progress.group(), id -> new TreeMap<>())
+                      .merge(partition.topic(), position.lag(log), Long::sum);
+                }
+              });
         },
         onFailure);
     activity = current;
@@ -93,12 +92,11 @@ final class LagSampler {
   /** See {@link ClusterMetricSample#lastActiveMs}. */
   Map<String, Long> lastActiveMs() {
     Map<String, Long> times = new HashMap<>();
-    activity.forEach(
-        (group, seen) -> {
-          if (seen.lastActiveMs() >= 0) {
-            times.put(group, seen.lastActiveMs());
-          }
-        });
+    activity.forEach((group, seen) -> {
+      if (seen.lastActiveMs() >= 0) {
+        times.put(group, seen.lastActiveMs());
+      }
+    });
     return times;
   }
 }

@@ -169,12 +169,11 @@ final class MetricChartAuthorizer {
         .distinct()
         .limit(MAX_LINES)
         .sorted()
-        .map(
-            group ->
-                new ChartLineDefinition(
-                    group,
-                    new TimeSeriesKey(measure, group, ""),
-                    inTopics.and(key -> key.subject().equals(group))))
+        .map(group ->
+            new ChartLineDefinition(
+                group,
+                new TimeSeriesKey(measure, group, ""),
+                inTopics.and(key -> key.subject().equals(group))))
         .toList();
   }
 

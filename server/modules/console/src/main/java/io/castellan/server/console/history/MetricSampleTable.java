@@ -158,13 +158,12 @@ final class MetricSampleTable {
     }
     MetricSampleTable result = new MetricSampleTable();
     keys.forEach(result::columnOf);
-    steps.forEach(
-        (startMs, samples) -> {
-          float[] combined = result.appendEmptyRow(startMs);
-          for (int column = 0; column < combined.length; column++) {
-            combined[column] = combine(samples, column);
-          }
-        });
+    steps.forEach((startMs, samples) -> {
+      float[] combined = result.appendEmptyRow(startMs);
+      for (int column = 0; column < combined.length; column++) {
+        combined[column] = combine(samples, column);
+      }
+    });
     return result;
   }
 

@@ -99,16 +99,14 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
     // also limit the total bytes copied from all responses.
     AtomicLong copyAllowance = new AtomicLong(2L * RecordScanLimiter.FETCH_BYTES);
     Map<Integer, CompletableFuture<Map<Integer, Copy>>> pending = new HashMap<>();
-    byLeader.forEach(
-        (leader, ofLeader) -> {
-          var call = call(ofLeader, RecordScanLimiter.FETCH_BYTES / byLeader.size(), stable);
-          pending.put(
-              leader, kafka.sendAsync(leader, call.map(response -> copy(response, copyAllowance))));
-        });
+    byLeader.forEach((leader, ofLeader) -> {
+      var call = call(ofLeader, RecordScanLimiter.FETCH_BYTES / byLeader.size(), stable);
+      pending.put(
+          leader, kafka.sendAsync(leader, call.map(response -> copy(response, copyAllowance))));
+    });
     Map<Integer, Result> results = new HashMap<>();
-    pending.forEach(
-        (leader, response) ->
-            collect(Objects.requireNonNull(byLeader.get(leader)), response, budget, results));
+    pending.forEach((leader, response) ->
+        collect(Objects.requireNonNull(byLeader.get(leader)), response, budget, results));
     return results;
   }
 
@@ -203,10 +201,9 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
   /** Returns whether a broker is new enough to have tiered storage. */
   private boolean knowsTiers() {
     return kafka.apiVersions().apiKeys().stream()
-        .anyMatch(
-            api ->
-                api.apiKey() == ApiKey.LIST_OFFSETS.id()
-                    && api.maxVersion() >= TopicCalls.firstVersionWith(TopicCalls.EARLIEST_LOCAL));
+        .anyMatch(api ->
+            api.apiKey() == ApiKey.LIST_OFFSETS.id()
+                && api.maxVersion() >= TopicCalls.firstVersionWith(TopicCalls.EARLIEST_LOCAL));
   }
 
   /**

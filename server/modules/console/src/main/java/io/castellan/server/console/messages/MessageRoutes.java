@@ -88,18 +88,16 @@ public final class MessageRoutes {
               guard.check(session.kafka(), input.topic(), "produce to");
               return RecordProducer.produce(session, registry, input);
             })
-        .describedAs(
-            input ->
-                "Produce a "
-                    + (input.tombstone() ? "tombstone" : "record")
-                    + " to topic "
-                    + input.topic())
-        .confirm(
-            input ->
-                input.tombstone()
-                    ? "If the topic is compacted, all earlier records with this key will be"
-                        + " deleted."
-                    : null)
+        .describedAs(input ->
+            "Produce a "
+                + (input.tombstone() ? "tombstone" : "record")
+                + " to topic "
+                + input.topic())
+        .confirm(input ->
+            input.tombstone()
+                ? "If the topic is compacted, all earlier records with this key will be"
+                    + " deleted."
+                : null)
         .thenShow(input -> UrlBuilder.path("topics", input.topic(), "messages"));
     routes
         .action(
@@ -111,13 +109,11 @@ public final class MessageRoutes {
               guard.check(session.kafka(), input.target(), "produce to");
               return RecordProducer.copy(reader, session, registry, input);
             })
-        .describedAs(
-            input ->
-                "Copy offset %d of %s-%d to topic %s"
-                    .formatted(input.offset(), input.topic(), input.partition(), input.target()))
-        .confirm(
-            input ->
-                "Consumers will process it as a new record. In a compacted topic, it replaces the current record of its key.")
+        .describedAs(input ->
+            "Copy offset %d of %s-%d to topic %s"
+                .formatted(input.offset(), input.topic(), input.partition(), input.target()))
+        .confirm(input ->
+            "Consumers will process it as a new record. In a compacted topic, it replaces the current record of its key.")
         .thenShow(input -> UrlBuilder.path("topics", input.target(), "messages"));
   }
 }

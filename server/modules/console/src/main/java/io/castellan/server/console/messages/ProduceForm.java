@@ -108,12 +108,11 @@ public record ProduceForm(
             true),
         record.value() == null,
         record.headers().stream()
-            .map(
-                h ->
-                    h.name()
-                        + (h.value() == null
-                            ? ""
-                            : "=" + (textHeaders ? plainText(h.value(), false) : hex(h.value()))))
+            .map(h ->
+                h.name()
+                    + (h.value() == null
+                        ? ""
+                        : "=" + (textHeaders ? plainText(h.value(), false) : hex(h.value()))))
             .collect(Collectors.joining("\n")),
         textHeaders ? FieldEncoding.TEXT : FieldEncoding.HEX);
   }

@@ -106,9 +106,8 @@ final class TopicMessageReader {
     }
     Map<String, List<Integer>> partitionsByError = new TreeMap<>();
     scan.errors()
-        .forEach(
-            (partition, error) ->
-                partitionsByError.computeIfAbsent(error, e -> new ArrayList<>()).add(partition));
+        .forEach((partition, error) ->
+            partitionsByError.computeIfAbsent(error, e -> new ArrayList<>()).add(partition));
     partitionsByError.forEach(
         (error, partitions) -> warnings.add(TopicOffsets.describe(partitions, error)));
     long unstable =
@@ -147,13 +146,9 @@ final class TopicMessageReader {
     // The first partitions are the oldest, so they show whether others were added later.
     List<PartitionOffsetRange> ranges =
         offsets.available().stream()
-            .map(
-                b ->
-                    new PartitionOffsetRange(
-                        b.partition(),
-                        b.logStartOffset(),
-                        b.lastStableOffset(),
-                        b.lastStableOffset()))
+            .map(b ->
+                new PartitionOffsetRange(
+                    b.partition(), b.logStartOffset(), b.lastStableOffset(), b.lastStableOffset()))
             .filter(range -> range.size() > 0)
             .sorted(Comparator.comparingInt(PartitionOffsetRange::partition))
             .limit(SAMPLED_PARTITIONS)
@@ -304,10 +299,9 @@ final class TopicMessageReader {
     // Keep at least two offsets per partition, because the last offset may be a transaction marker.
     long each = Math.max(2, count / ranges.stream().filter(range -> range.size() > 0).count());
     return ranges.stream()
-        .map(
-            r ->
-                new PartitionOffsetRange(
-                    r.partition(), Math.max(r.from(), r.to() - each), r.to(), r.lastStableOffset()))
+        .map(r ->
+            new PartitionOffsetRange(
+                r.partition(), Math.max(r.from(), r.to() - each), r.to(), r.lastStableOffset()))
         .toList();
   }
 

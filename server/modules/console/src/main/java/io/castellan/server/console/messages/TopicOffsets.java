@@ -81,16 +81,15 @@ record TopicOffsets(
     return topic.partitions().stream()
         .filter(candidate -> candidate.partitionIndex() == partition)
         .findAny()
-        .orElseThrow(
-            () ->
-                OperationException.notFound(
-                    "Topic "
-                        + topic.name()
-                        + " has no partition "
-                        + partition
-                        + ". Its partitions are 0 to "
-                        + (topic.partitions().size() - 1)
-                        + "."));
+        .orElseThrow(() ->
+            OperationException.notFound(
+                "Topic "
+                    + topic.name()
+                    + " has no partition "
+                    + partition
+                    + ". Its partitions are 0 to "
+                    + (topic.partitions().size() - 1)
+                    + "."));
   }
 
   /** Returns a warning about partitions that were not read. */

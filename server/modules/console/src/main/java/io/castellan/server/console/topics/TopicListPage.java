@@ -89,18 +89,17 @@ public record TopicListPage(ListPage<TopicSummary> topics, List<String> warnings
         sort == SortKey.SIZE ? allSizes : sizes(kafka, brokers, page.items(), warnings);
     Map<String, Long> records = recordCounts(kafka, page.items(), warnings);
     return new TopicListPage(
-        page.map(
-            each -> {
-              ListedTopic topic = ListedTopic.of(each, servers);
-              return new TopicSummary(
-                  topic.name(),
-                  topic.internal(),
-                  topic.partitions(),
-                  topic.replicationFactor(),
-                  topic.health(),
-                  records.get(topic.name()),
-                  sizes.get(topic.name()));
-            }),
+        page.map(each -> {
+          ListedTopic topic = ListedTopic.of(each, servers);
+          return new TopicSummary(
+              topic.name(),
+              topic.internal(),
+              topic.partitions(),
+              topic.replicationFactor(),
+              topic.health(),
+              records.get(topic.name()),
+              sizes.get(topic.name()));
+        }),
         List.copyOf(warnings));
   }
 
@@ -135,10 +134,8 @@ public record TopicListPage(ListPage<TopicSummary> topics, List<String> warnings
     Map<String, Long> counts = new HashMap<>();
     leaders
         .offsets(TopicCalls.LATEST, warnings::add)
-        .forEach(
-            (partition, end) ->
-                counts.merge(
-                    partition.topic(), end - starts.getOrDefault(partition, end), Long::sum));
+        .forEach((partition, end) ->
+            counts.merge(partition.topic(), end - starts.getOrDefault(partition, end), Long::sum));
     return counts;
   }
 

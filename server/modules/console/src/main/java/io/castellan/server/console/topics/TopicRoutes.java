@@ -88,9 +88,8 @@ public final class TopicRoutes {
             RecordDeletion.class,
             (session, input) -> TopicAdminActions.empty(session, input, guard))
         .describedAs(input -> "Empty " + input.subject())
-        .confirm(
-            input ->
-                "All its records are deleted, also those that no consumer has read. This cannot be undone. The config stays, and new records continue at the next offset.")
+        .confirm(input ->
+            "All its records are deleted, also those that no consumer has read. This cannot be undone. The config stays, and new records continue at the next offset.")
         .withDetails((session, input) -> guard.alsoLost(session.kafka(), input.topic()))
         .thenShow(input -> UrlBuilder.path("topics", input.topic()));
     routes
@@ -111,9 +110,8 @@ public final class TopicRoutes {
             "Set a config key of a topic",
             TopicConfigs.Change.class,
             (session, input) -> TopicConfigs.set(session, input, guard))
-        .describedAs(
-            input ->
-                "Set " + input.key() + " of topic " + input.topic() + " to " + input.valueOrEmpty())
+        .describedAs(input ->
+            "Set " + input.key() + " of topic " + input.topic() + " to " + input.valueOrEmpty())
         .confirm(input -> ConfigRisks.of(input.key()))
         .withDetails((session, input) -> guard.alsoLost(session.kafka(), input.topic()))
         .thenShow(input -> UrlBuilder.path("topics", input.topic(), "configs"));

@@ -98,10 +98,8 @@ final class SessionStore implements AutoCloseable {
 
   void removeExpired() {
     long now = clock.monotonicMs();
-    removeIf(
-        entry ->
-            now - entry.lastUsedMs() > IDLE_TIMEOUT_MS
-                || now - entry.createdMs() > MAX_LIFETIME_MS);
+    removeIf(entry ->
+        now - entry.lastUsedMs() > IDLE_TIMEOUT_MS || now - entry.createdMs() > MAX_LIFETIME_MS);
   }
 
   /** Closes the removed sessions outside the lock, because closing a connection may block. */

@@ -21,10 +21,8 @@ public record EphemeralZnodeList(
     List<Ephemeral> ephemerals =
         dump.byServer().entrySet().stream()
             .findFirst()
-            .map(
-                output ->
-                    servers.visible(
-                        dump, output.getKey(), parse(output.getValue()), Ephemeral::path))
+            .map(output ->
+                servers.visible(dump, output.getKey(), parse(output.getValue()), Ephemeral::path))
             .orElse(List.of());
     return new EphemeralZnodeList(
         search.select(

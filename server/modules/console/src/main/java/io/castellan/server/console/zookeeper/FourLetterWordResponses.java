@@ -37,27 +37,26 @@ record FourLetterWordResponses(
     List<String> warnings = new ArrayList<>(earlier);
     Map<String, String> outputs = new LinkedHashMap<>();
     List<String> refusing = new ArrayList<>();
-    responses.forEach(
-        (server, response) -> {
-          if (response.isNotWhitelisted()) {
-            refusing.add(server);
-          } else if (response.failure() != null || response.isNotServing()) {
-            String reason = Objects.requireNonNullElse(response.failure(), "not part of a quorum");
-            warnings.add("Server " + server + " is left out: " + reason + ".");
-          } else {
-            outputs.put(server, response.text());
-          }
-          if (response.truncated()) {
-            warnings.add(
-                "Only the first "
-                    + NumberAndTimeFormatter.bytes((long) FourLetterWordClient.MAX_RESPONSE_BYTES)
-                    + " of the "
-                    + word
-                    + " output of "
-                    + server
-                    + " are used.");
-          }
-        });
+    responses.forEach((server, response) -> {
+      if (response.isNotWhitelisted()) {
+        refusing.add(server);
+      } else if (response.failure() != null || response.isNotServing()) {
+        String reason = Objects.requireNonNullElse(response.failure(), "not part of a quorum");
+        warnings.add("Server " + server + " is left out: " + reason + ".");
+      } else {
+        outputs.put(server, response.text());
+      }
+      if (response.truncated()) {
+        warnings.add(
+            "Only the first "
+                + NumberAndTimeFormatter.bytes((long) FourLetterWordClient.MAX_RESPONSE_BYTES)
+                + " of the "
+                + word
+                + " output of "
+                + server
+                + " are used.");
+      }
+    });
     if (!refusing.isEmpty()) {
       warnings.add(
           "The command "

@@ -40,18 +40,17 @@ public record WatchList(
     Set<String> warnings = new LinkedHashSet<>(wchs.warnings());
     List<Summary> summaries = new ArrayList<>();
     wchs.byServer()
-        .forEach(
-            (server, output) -> {
-              Matcher counts = SUMMARY.matcher(output);
-              if (counts.find()) {
-                summaries.add(
-                    new Summary(
-                        server,
-                        Long.parseLong(counts.group(1)),
-                        Long.parseLong(counts.group(2)),
-                        Long.parseLong(counts.group(3))));
-              }
-            });
+        .forEach((server, output) -> {
+          Matcher counts = SUMMARY.matcher(output);
+          if (counts.find()) {
+            summaries.add(
+                new Summary(
+                    server,
+                    Long.parseLong(counts.group(1)),
+                    Long.parseLong(counts.group(2)),
+                    Long.parseLong(counts.group(3))));
+          }
+        });
     Set<String> tooLarge = new HashSet<>();
     for (Summary summary : summaries) {
       if (summary.watches() > MAX_LISTED_WATCHES) {
@@ -68,13 +67,12 @@ public record WatchList(
     warnings.addAll(wchp.warnings());
     List<Watch> watches = new ArrayList<>();
     wchp.byServer()
-        .forEach(
-            (server, output) -> {
-              List<Watch> rows = new ArrayList<>();
-              FourLetterWordResponses.forEachIndentedLine(
-                  output, (path, session) -> rows.add(new Watch(path, session, server)));
-              watches.addAll(inspector.visible(wchp, server, rows, Watch::path));
-            });
+        .forEach((server, output) -> {
+          List<Watch> rows = new ArrayList<>();
+          FourLetterWordResponses.forEachIndentedLine(
+              output, (path, session) -> rows.add(new Watch(path, session, server)));
+          watches.addAll(inspector.visible(wchp, server, rows, Watch::path));
+        });
     return new WatchList(
         summaries,
         search.select(

@@ -99,12 +99,11 @@ public final class ZooKeeperRoutes {
         "Download a znode's data",
         ZnodePath.class,
         FileDownloadResponse.class,
-        withClient(
-            (zooKeeper, input) ->
-                new FileDownloadResponse(
-                    input.path().equals("/") ? "root" : ZnodePaths.name(input.path()),
-                    "application/octet-stream",
-                    ZnodeData.readUnmasked(zooKeeper, input.path()).data().bytes())));
+        withClient((zooKeeper, input) ->
+            new FileDownloadResponse(
+                input.path().equals("/") ? "root" : ZnodePaths.name(input.path()),
+                "application/octet-stream",
+                ZnodeData.readUnmasked(zooKeeper, input.path()).data().bytes())));
     routes
         .query(
             "/zookeeper/edit",
@@ -132,12 +131,10 @@ public final class ZooKeeperRoutes {
             ZnodeAdminActions.NewZnode.class,
             withClient(ZnodeAdminActions::create))
         .describedAs(input -> "Create znode " + input.path())
-        .confirm(
-            input ->
-                kafka.warning(input.path()).isEmpty() ? null : kafka.warning(input.path()).strip())
-        .thenShow(
-            input ->
-                ZnodePage.url(input.sequential() ? ZnodePaths.parent(input.path()) : input.path()));
+        .confirm(input ->
+            kafka.warning(input.path()).isEmpty() ? null : kafka.warning(input.path()).strip())
+        .thenShow(input ->
+            ZnodePage.url(input.sequential() ? ZnodePaths.parent(input.path()) : input.path()));
     routes
         .action(
             "PUT",
@@ -157,11 +154,10 @@ public final class ZooKeeperRoutes {
             ZnodeAdminActions.AclChange.class,
             withClient(ZnodeAdminActions::setAcl))
         .describedAs(input -> "Replace the ACL of " + input.path())
-        .confirm(
-            input ->
-                "Clients that the new ACL does not name lose access. Without admin permission in"
-                    + " it, you cannot change it back."
-                    + kafka.warning(input.path()))
+        .confirm(input ->
+            "Clients that the new ACL does not name lose access. Without admin permission in"
+                + " it, you cannot change it back."
+                + kafka.warning(input.path()))
         .thenShow(input -> ZnodePage.url(input.path()));
     routes
         .action(
@@ -170,11 +166,8 @@ public final class ZooKeeperRoutes {
             "Delete a znode",
             ZnodeAdminActions.Deletion.class,
             withClient(ZnodeAdminActions::delete))
-        .describedAs(
-            input ->
-                "Delete znode "
-                    + input.path()
-                    + (input.recursive() ? " and all its descendants" : ""))
+        .describedAs(input ->
+            "Delete znode " + input.path() + (input.recursive() ? " and all its descendants" : ""))
         .confirm(input -> "This cannot be undone." + kafka.warning(input.path()))
         .thenShow(input -> ZnodePage.url(ZnodePaths.parent(input.path())));
   }
@@ -231,11 +224,10 @@ public final class ZooKeeperRoutes {
             "/zookeeper/credentials",
             "Enter ZooKeeper credentials",
             Login.class,
-            withClient(
-                (zooKeeper, login) -> {
-                  zooKeeper.logIn(login.credentials());
-                  return "Your ZooKeeper requests now use " + login.credentials().principal() + ".";
-                }))
+            withClient((zooKeeper, login) -> {
+              zooKeeper.logIn(login.credentials());
+              return "Your ZooKeeper requests now use " + login.credentials().principal() + ".";
+            }))
         .sessionOnly()
         .describedAs(login -> "Use the ZooKeeper credentials of " + login.credentials().principal())
         .thenShow(login -> ZnodePage.url(Objects.requireNonNullElse(login.path(), "/")));
@@ -245,11 +237,10 @@ public final class ZooKeeperRoutes {
             "/zookeeper/credentials",
             "Forget the ZooKeeper credentials",
             NoParameters.class,
-            withClient(
-                (zooKeeper, input) -> {
-                  zooKeeper.logOut();
-                  return "The console has forgotten your ZooKeeper credentials.";
-                }))
+            withClient((zooKeeper, input) -> {
+              zooKeeper.logOut();
+              return "The console has forgotten your ZooKeeper credentials.";
+            }))
         .sessionOnly()
         .thenShow(input -> "/zookeeper/credentials");
   }

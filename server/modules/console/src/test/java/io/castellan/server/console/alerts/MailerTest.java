@@ -175,13 +175,12 @@ class MailerTest {
             .hostName("localhost")
             .showAuthCapabilitiesBeforeSTARTTLS(true)
             .authenticationHandlerFactory(
-                new EasyAuthenticationHandlerFactory(
-                    (user, password, context) -> {
-                      logins.add(user);
-                      if (!password.equals("s3cr3t")) {
-                        throw new LoginFailedException();
-                      }
-                    }))
+                new EasyAuthenticationHandlerFactory((user, password, context) -> {
+                  logins.add(user);
+                  if (!password.equals("s3cr3t")) {
+                    throw new LoginFailedException();
+                  }
+                }))
             .messageHandlerFactory(context -> new Inbox());
     if (security.equals("starttls")) {
       builder.requireTLS().startTlsSocketFactory(tls, false);

@@ -26,12 +26,14 @@ class AmqpResponsesTest {
     String nodes =
         """
         [{"name": "rabbit@a", "running": false},
-         {"name": "rabbit@b", "running": true, "mem_alarm": true, "disk_free_alarm": true}]""";
+         {"name": "rabbit@b", "running": true, "mem_alarm": true, "disk_free_alarm": true}]\
+        """;
     String queues =
         """
         [{"vhost": "/", "name": "up", "state": "running"},
          {"vhost": "/", "name": "a&b", "state": "down"},
-         {"vhost": "v", "name": "q", "state": "minority"}]""";
+         {"vhost": "v", "name": "q", "state": "minority"}]\
+        """;
 
     AmqpOverview overview =
         AmqpOverview.fetch(api(Map.of("/nodes", nodes, "/queues", queues, "/overview", "{}")));
@@ -57,7 +59,8 @@ class AmqpResponsesTest {
          {"name": "new", "state": "starting"},
          {"name": "a&b", "state": "terminated", "reason": "no exchange 'x'"},
          {"name": "full", "state": "running", "blocked_status": "flow", "stuck_reason": "no room"},
-         {"name": "alarm", "state": "running", "blocked_status": "blocked"}]""";
+         {"name": "alarm", "state": "running", "blocked_status": "blocked"}]\
+        """;
 
     AmqpOverview overview =
         AmqpOverview.fetch(
@@ -91,7 +94,8 @@ class AmqpResponsesTest {
           "deliver_get_details": {"samples": [
             {"timestamp": 15000, "sample": 7}, {"timestamp": 10000, "sample": 7}]},
           "redeliver_details": {"samples": [
-            {"timestamp": 15000, "sample": 0}, {"timestamp": 10000, "sample": 0}]}}}""";
+            {"timestamp": 15000, "sample": 0}, {"timestamp": 10000, "sample": 0}]}}}\
+        """;
 
     MetricChartData chart =
         new AmqpChart(AmqpChart.Metric.RATES, null, null, null, null)

@@ -173,9 +173,8 @@ class TopicScanResultTest {
         (reads, budget) -> {
           roundSizes.add(reads.size());
           Map<Integer, RecordBatchFetcher.Result> results = new HashMap<>();
-          reads.forEach(
-              read ->
-                  results.put(read.partition(), new RecordBatchFetcher.Result(List.of(), null)));
+          reads.forEach(read ->
+              results.put(read.partition(), new RecordBatchFetcher.Result(List.of(), null)));
           return results;
         };
 
@@ -243,11 +242,10 @@ class TopicScanResultTest {
 
   private List<PartitionOffsetRange> wholeLogs() {
     List<PartitionOffsetRange> ranges = new ArrayList<>();
-    logs.forEach(
-        (partition, log) -> {
-          long end = lastOffset(log.get(log.size() - 1)) + 1;
-          ranges.add(new PartitionOffsetRange(partition, 0, end, end));
-        });
+    logs.forEach((partition, log) -> {
+      long end = lastOffset(log.get(log.size() - 1)) + 1;
+      ranges.add(new PartitionOffsetRange(partition, 0, end, end));
+    });
     return ranges;
   }
 

@@ -148,13 +148,12 @@ public final class CreatePartitionsValidator {
       throws InvalidAdminRequestException {
     List<Integer> partitions = new ArrayList<>();
     List<Integer> factors = new ArrayList<>();
-    assigned.forEach(
-        (partition, replicas) -> {
-          if (replicas.size() != replicationFactor) {
-            partitions.add(partition);
-            factors.add(replicas.size());
-          }
-        });
+    assigned.forEach((partition, replicas) -> {
+      if (replicas.size() != replicationFactor) {
+        partitions.add(partition);
+        factors.add(replicas.size());
+      }
+    });
     if (!partitions.isEmpty()) {
       throw invalidAssignment(
           "Inconsistent replication factor between partitions, partition 0 has "

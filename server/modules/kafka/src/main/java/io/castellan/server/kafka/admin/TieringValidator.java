@@ -113,12 +113,11 @@ public final class TieringValidator {
     }
     Set<String> changed = new TreeSet<>(before.keySet());
     changed.addAll(after.keySet());
-    changed.removeIf(
-        name ->
-            Objects.equals(before.get(name), after.get(name))
-                || !(name.startsWith("remote.")
-                    || name.startsWith("local.retention.")
-                    || name.equals("cleanup.policy")));
+    changed.removeIf(name ->
+        Objects.equals(before.get(name), after.get(name))
+            || !(name.startsWith("remote.")
+                || name.startsWith("local.retention.")
+                || name.equals("cleanup.policy")));
     if (!changed.isEmpty()) {
       throw invalid(
           "Cannot change "

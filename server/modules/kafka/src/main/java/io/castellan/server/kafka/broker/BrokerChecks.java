@@ -107,20 +107,19 @@ final class BrokerChecks implements HealthSource {
             : completedFuture(Set.of());
     return lifecycle
         .canStop()
-        .thenCompose(
-            quorum ->
-                quorum.answer() == StopVerdict.Answer.NOT_NOW
-                    ? completedFuture(quorum)
-                    // The ISRs are read last, because a peer may shut down while others are asked.
-                    : CompletableFuture.allOf(peers, down)
-                        .thenCompose(done -> lifecycle.currentImage())
-                        .thenApplyAsync(
-                            current ->
-                                current
-                                    .map(image -> check(image, peers.join(), down.join()))
-                                    .orElse(NOT_CURRENT),
-                            scans)
-                        .thenApply(quorum::and));
+        .thenCompose(quorum ->
+            quorum.answer() == StopVerdict.Answer.NOT_NOW
+                ? completedFuture(quorum)
+                // The ISRs are read last, because a peer may shut down while others are asked.
+                : CompletableFuture.allOf(peers, down)
+                    .thenCompose(done -> lifecycle.currentImage())
+                    .thenApplyAsync(
+                        current ->
+                            current
+                                .map(image -> check(image, peers.join(), down.join()))
+                                .orElse(NOT_CURRENT),
+                        scans)
+                    .thenApply(quorum::and));
   }
 
   /** Returns the reports of the brokers that respond. An ISR outlasts a dead member. */
@@ -129,11 +128,9 @@ final class BrokerChecks implements HealthSource {
     return CompletableFuture.allOf(
             image().brokers().keySet().stream()
                 .filter(peer -> peer != cluster.brokerId())
-                .map(
-                    peer ->
-                        ReportCalls.askOnce(
-                                cluster.client(peer, "health-" + cluster.brokerId()), peer)
-                            .thenAccept(report -> reports.put(peer, report)))
+                .map(peer ->
+                    ReportCalls.askOnce(cluster.client(peer, "health-" + cluster.brokerId()), peer)
+                        .thenAccept(report -> reports.put(peer, report)))
                 .toArray(CompletableFuture<?>[]::new))
         .handle((all, someFailure) -> reports);
   }
@@ -163,17 +160,16 @@ final class BrokerChecks implements HealthSource {
       IntUnaryOperator minIsr = broker -> minIsr(image, topic, broker, reports);
       verdict =
           hosted(topic)
-              .map(
-                  partition ->
-                      survey.partition(
-                          topic.name() + "-" + partition.partition(),
-                          partition.leader(),
-                          partition.replicas(),
-                          partition.isr().stream()
-                              .filter(id -> !leaving.contains(id))
-                              .filter(id -> !partition.failedReplicas().contains(id))
-                              .toList(),
-                          minIsr))
+              .map(partition ->
+                  survey.partition(
+                      topic.name() + "-" + partition.partition(),
+                      partition.leader(),
+                      partition.replicas(),
+                      partition.isr().stream()
+                          .filter(id -> !leaving.contains(id))
+                          .filter(id -> !partition.failedReplicas().contains(id))
+                          .toList(),
+                      minIsr))
               .reduce(verdict, StopVerdict::and);
     }
     return verdict.and(survey.controller());

@@ -146,21 +146,20 @@ final class BrokerListenerManager implements AutoCloseable {
 
   private void reopen(BoundListeners before, Map<Endpoint, KafkaListener> stopped) {
     Map<Endpoint, KafkaListener> open = new LinkedHashMap<>(before.open);
-    stopped.forEach(
-        (endpoint, listener) -> {
-          retired.add(listener);
-          try {
-            KafkaListener reopened = factory.bind(endpoint);
-            open.put(endpoint, reopened);
-            reopened.accept();
-          } catch (IOException e) {
-            open.remove(endpoint);
-            log.error(
-                "Failed to rebind listener {} after a failed reconfiguration: {}",
-                endpoint.name(),
-                e.getMessage());
-          }
-        });
+    stopped.forEach((endpoint, listener) -> {
+      retired.add(listener);
+      try {
+        KafkaListener reopened = factory.bind(endpoint);
+        open.put(endpoint, reopened);
+        reopened.accept();
+      } catch (IOException e) {
+        open.remove(endpoint);
+        log.error(
+            "Failed to rebind listener {} after a failed reconfiguration: {}",
+            endpoint.name(),
+            e.getMessage());
+      }
+    });
     bound = new BoundListeners(before.settings, open, before.advertised);
   }
 
@@ -233,11 +232,10 @@ final class BrokerListenerManager implements AutoCloseable {
           Endpoint fromFile =
               Objects.requireNonNullElse(named(name, file.advertised()), substitute);
           boolean sameHost = substitute.host().equals(endpoint.host());
-          advertised.replaceAll(
-              old ->
-                  old.name().equals(name)
-                      ? new Endpoint(name, sameHost ? old.host() : fromFile.host(), fromFile.port())
-                      : old);
+          advertised.replaceAll(old ->
+              old.name().equals(name)
+                  ? new Endpoint(name, sameHost ? old.host() : fromFile.host(), fromFile.port())
+                  : old);
         }
       }
     }

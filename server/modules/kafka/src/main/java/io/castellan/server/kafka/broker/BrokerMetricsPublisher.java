@@ -117,28 +117,27 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
       BrokerCoordinators coordinators) {
     coordinators.hangingTransactions().start();
     long startedMs = runtime.clock().wallClockMs();
-    registry.declareLazily(
-        unused -> {
-          MetadataCache cache = lifecycle.metadataCache();
-          NodeMetrics.declareIdentity(
-              registry,
-              NodeMetrics.BROKER,
-              cache.brokerId(),
-              () -> cache.image().clusterId(),
-              startedMs);
-          ControllerMetrics cluster = new ControllerMetrics(lifecycle::isController, cache::image);
-          cluster.declare(registry);
-          cluster.declareOfflineReplicas(registry, cache.brokerId());
-          network.declareMetrics(registry, startNanos);
-          lifecycle.declareMetrics(registry);
-          storage.declareMetrics(registry);
-          replication.declareMetrics(registry, storage.partitions());
-          coordinators.declareMetrics(registry);
-          coordinators.hangingTransactions().declareMetrics(registry);
-          if (telemetry != null) {
-            ClientTelemetryExporter.declare(registry, telemetry);
-          }
-        });
+    registry.declareLazily(unused -> {
+      MetadataCache cache = lifecycle.metadataCache();
+      NodeMetrics.declareIdentity(
+          registry,
+          NodeMetrics.BROKER,
+          cache.brokerId(),
+          () -> cache.image().clusterId(),
+          startedMs);
+      ControllerMetrics cluster = new ControllerMetrics(lifecycle::isController, cache::image);
+      cluster.declare(registry);
+      cluster.declareOfflineReplicas(registry, cache.brokerId());
+      network.declareMetrics(registry, startNanos);
+      lifecycle.declareMetrics(registry);
+      storage.declareMetrics(registry);
+      replication.declareMetrics(registry, storage.partitions());
+      coordinators.declareMetrics(registry);
+      coordinators.hangingTransactions().declareMetrics(registry);
+      if (telemetry != null) {
+        ClientTelemetryExporter.declare(registry, telemetry);
+      }
+    });
     storage.partitions().setChangeListener(jmx::requestUpdate);
     jmx.requestUpdate();
   }

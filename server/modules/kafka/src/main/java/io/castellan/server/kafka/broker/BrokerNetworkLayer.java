@@ -195,10 +195,8 @@ final class BrokerNetworkLayer implements AutoCloseable {
    */
   void open(Lane maintenanceLane) {
     for (BrokerEndpoint endpoint : listeners.advertised()) {
-      maintenanceLane.execute(
-          () ->
-              advertisedChecker.onAdvertised(
-                  endpoint.listener(), endpoint.host(), endpoint.port()));
+      maintenanceLane.execute(() ->
+          advertisedChecker.onAdvertised(endpoint.listener(), endpoint.host(), endpoint.port()));
     }
     startupGate.open();
   }

@@ -48,15 +48,14 @@ record BrokerReporter(
             .completeOnTimeout(Set.of(), PortProbe.TIMEOUT_MS, TimeUnit.MILLISECONDS);
     return CompletableFuture.allOf(brokers, voters, silent, storage.logManager().checkSpace())
         .thenCompose(done -> fault())
-        .thenApply(
-            fault ->
-                PeerReport.ofBroker(
-                    self(),
-                    lifecycle.isConnected(),
-                    brokers.join(),
-                    voters.join(),
-                    fault,
-                    config.settings().getInt("min.insync.replicas")))
+        .thenApply(fault ->
+            PeerReport.ofBroker(
+                self(),
+                lifecycle.isConnected(),
+                brokers.join(),
+                voters.join(),
+                fault,
+                config.settings().getInt("min.insync.replicas")))
         .thenApply(report -> PeerReports.of(List.of(report.withSilentFollowers(silent.join()))));
   }
 

@@ -42,18 +42,16 @@ final class ConnectionLimitResolver {
       Resolved changed = resolve(new Resolved(Map.copyOf(byHost), Map.of()));
       byHost.keySet().stream()
           .filter(host -> !changed.addresses.containsKey(host))
-          .forEach(
-              host ->
-                  log.warn(
-                      "Cannot resolve a host in max.connections.per.ip.overrides; retrying every minute host={}",
-                      host));
+          .forEach(host ->
+              log.warn(
+                  "Cannot resolve a host in max.connections.per.ip.overrides; retrying every minute host={}",
+                  host));
       resolved.set(changed);
     }
     Resolved current = current();
     Map<InetAddress, Integer> byAddress = new HashMap<>();
-    current.addresses.forEach(
-        (host, addresses) ->
-            addresses.forEach(address -> byAddress.put(address, current.byHost.get(host))));
+    current.addresses.forEach((host, addresses) ->
+        addresses.forEach(address -> byAddress.put(address, current.byHost.get(host))));
     return Map.copyOf(byAddress);
   }
 

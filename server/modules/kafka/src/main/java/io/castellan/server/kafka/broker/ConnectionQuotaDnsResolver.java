@@ -60,11 +60,10 @@ final class ConnectionQuotaDnsResolver {
    * any thread.
    */
   void setHosts(Set<String> quotaHosts) {
-    lane.execute(
-        () -> {
-          hosts = quotaHosts;
-          resolveAsync(++generation);
-        });
+    lane.execute(() -> {
+      hosts = quotaHosts;
+      resolveAsync(++generation);
+    });
   }
 
   private void resolveAsync(int requestGeneration) {
@@ -73,11 +72,10 @@ final class ConnectionQuotaDnsResolver {
       return;
     }
     Set<String> names = hosts;
-    dnsExecutor.execute(
-        () -> {
-          Map<String, List<InetAddress>> resolved = resolve(names);
-          lane.execute(() -> onResolved(requestGeneration, resolved));
-        });
+    dnsExecutor.execute(() -> {
+      Map<String, List<InetAddress>> resolved = resolve(names);
+      lane.execute(() -> onResolved(requestGeneration, resolved));
+    });
   }
 
   private Map<String, List<InetAddress>> resolve(Set<String> names) {

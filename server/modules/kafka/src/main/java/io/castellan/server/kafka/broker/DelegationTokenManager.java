@@ -67,11 +67,9 @@ public final class DelegationTokenManager implements DelegationTokenLookup {
       return CompletableFuture.completedFuture(null);
     }
     store = tokenStore;
-    lane.execute(
-        () ->
-            lane.schedule(
-                settings.expiryCheckIntervalMs(),
-                () -> expireTokens(metadataCache, tokenStore, lane)));
+    lane.execute(() ->
+        lane.schedule(
+            settings.expiryCheckIntervalMs(), () -> expireTokens(metadataCache, tokenStore, lane)));
     return tokenStore.loadAndWatch();
   }
 

@@ -142,11 +142,9 @@ final class DynamicBrokerConfig {
     after
         .topics()
         .keySet()
-        .forEach(
-            topic ->
-                applyTo(
-                    changed -> partitions.updateTopicConfig(topic, after.topicConfig(topic)),
-                    onError));
+        .forEach(topic ->
+            applyTo(
+                changed -> partitions.updateTopicConfig(topic, after.topicConfig(topic)), onError));
     subscribers.forEach(subscriber -> applyTo(subscriber, onError));
     log.info(
         "Applied the dynamic broker config clusterDefaultKeys={} perBrokerKeys={}",

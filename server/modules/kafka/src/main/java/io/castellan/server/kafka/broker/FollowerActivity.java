@@ -54,13 +54,12 @@ final class FollowerActivity {
     long cutoffMs = clock.monotonicMs() - silenceMs;
     return partitions
         .all()
-        .<Integer>mapMulti(
-            (partition, members) -> {
-              PartitionRole role = partition.role();
-              if (role.isLeader() && partition.leaderSinceMs() < cutoffMs) {
-                role.isr().forEach(members);
-              }
-            })
+        .<Integer>mapMulti((partition, members) -> {
+          PartitionRole role = partition.role();
+          if (role.isLeader() && partition.leaderSinceMs() < cutoffMs) {
+            role.isr().forEach(members);
+          }
+        })
         .distinct()
         .filter(id -> id != metadata.brokerId())
         .filter(id -> lastFetchMs.getOrDefault(id, Long.MIN_VALUE) < cutoffMs)

@@ -236,9 +236,8 @@ final class GroupCoordinatorService {
             deletedTopicIds.add(topic.id());
             topic
                 .partitions()
-                .forEach(
-                    partition ->
-                        deletedPartitions.add(new TopicPartition(name, partition.partition())));
+                .forEach(partition ->
+                    deletedPartitions.add(new TopicPartition(name, partition.partition())));
           }
         });
     if (!deletedPartitions.isEmpty()) {
@@ -285,12 +284,9 @@ final class GroupCoordinatorService {
             if (group instanceof ShareGroup shareGroup) {
               shareGroup
                   .initializedPartitions()
-                  .forEach(
-                      (topic, partitions) ->
-                          partitions.forEach(
-                              partitionIndex ->
-                                  shareKeys.add(
-                                      new SharePartitionKey(group.id(), topic, partitionIndex))));
+                  .forEach((topic, partitions) ->
+                      partitions.forEach(partitionIndex ->
+                          shareKeys.add(new SharePartitionKey(group.id(), topic, partitionIndex))));
             }
             GroupLagCollector.addPositions(group, shard.offsets(group.id()), image, offsets);
           }

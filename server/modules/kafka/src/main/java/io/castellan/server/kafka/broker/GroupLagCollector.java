@@ -94,13 +94,12 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
     groups.collect(
         cluster.get(),
         (byState, offsets, shareKeys) ->
-            worker.execute(
-                () ->
-                    fetchShareOffsets(
-                        shareKeys,
-                        shareOffsets ->
-                            worker.execute(
-                                () -> fetchLogRanges(byState, offsets, shareOffsets, report)))));
+            worker.execute(() ->
+                fetchShareOffsets(
+                    shareKeys,
+                    shareOffsets ->
+                        worker.execute(
+                            () -> fetchLogRanges(byState, offsets, shareOffsets, report)))));
   }
 
   /**
@@ -112,9 +111,8 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
       Map<TopicPartition, CommittedOffset> committed,
       ClusterImage image,
       List<GroupLag> out) {
-    committed.forEach(
-        (partition, offset) ->
-            out.add(new GroupLag(group.id(), partition, Position.at(offset.offset()), null)));
+    committed.forEach((partition, offset) ->
+        out.add(new GroupLag(group.id(), partition, Position.at(offset.offset()), null)));
     for (TopicPartition partition : assigned(group, image)) {
       if (!committed.containsKey(partition)) {
         out.add(new GroupLag(group.id(), partition, Position.UNCOMMITTED, null));
@@ -131,11 +129,10 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
       if (classic.protocolType().equals("consumer")) {
         for (PersistedClassicGroup.StoredMember member : classic.describe().members()) {
           Assignments.ofClassic(member.assignment())
-              .forEach(
-                  (topic, partitions) ->
-                      partitions.stream()
-                          .filter(index -> image.partition(topic, index) != null)
-                          .forEach(index -> assigned.add(new TopicPartition(topic, index))));
+              .forEach((topic, partitions) ->
+                  partitions.stream()
+                      .filter(index -> image.partition(topic, index) != null)
+                      .forEach(index -> assigned.add(new TopicPartition(topic, index))));
         }
       }
       return assigned;

@@ -133,11 +133,10 @@ final class GroupProtocolCheck implements AutoCloseable {
    * any thread.
    */
   void start() {
-    lane.execute(
-        () -> {
-          started = true;
-          probeNewBrokers();
-        });
+    lane.execute(() -> {
+      started = true;
+      probeNewBrokers();
+    });
   }
 
   /**
@@ -253,9 +252,8 @@ final class GroupProtocolCheck implements AutoCloseable {
    */
   private void logBlockingBrokers(ClusterImage image) {
     Set<Integer> blockers = potentialCoordinators(image);
-    blockers.removeIf(
-        id ->
-            compatible.getOrDefault(id, probedEpochs.containsKey(id) && !unreachable.contains(id)));
+    blockers.removeIf(id ->
+        compatible.getOrDefault(id, probedEpochs.containsKey(id) && !unreachable.contains(id)));
     if (blockers.equals(loggedBlockers)) {
       return;
     }

@@ -122,18 +122,17 @@ final class Handover {
   private List<HandoverPlanner.Replica> unwell(
       Map<TopicPartition, PartitionHandle> hosted, ClusterImage image, List<LocalFault> found) {
     List<HandoverPlanner.Replica> replicas = new ArrayList<>();
-    hosted.forEach(
-        (id, replica) -> {
-          PartitionImage state = image.partition(id.topic(), id.partition());
-          if (state != null && state.replicas().contains(self)) {
-            Fitness fitness = fitness(replica, state, found);
-            if (fitness != Fitness.WELL || paused.containsKey(id)) {
-              int minIsr = Math.min(replica.config().minInsyncReplicas(), state.replicas().size());
-              replicas.add(
-                  new HandoverPlanner.Replica(id, fitness, state.leader(), state.isr(), minIsr));
-            }
-          }
-        });
+    hosted.forEach((id, replica) -> {
+      PartitionImage state = image.partition(id.topic(), id.partition());
+      if (state != null && state.replicas().contains(self)) {
+        Fitness fitness = fitness(replica, state, found);
+        if (fitness != Fitness.WELL || paused.containsKey(id)) {
+          int minIsr = Math.min(replica.config().minInsyncReplicas(), state.replicas().size());
+          replicas.add(
+              new HandoverPlanner.Replica(id, fitness, state.leader(), state.isr(), minIsr));
+        }
+      }
+    });
     return replicas;
   }
 

@@ -93,18 +93,17 @@ final class HangingTransactionDetector {
   }
 
   private void check() {
-    scan(
-        open -> {
-          firstSeenMs.keySet().retainAll(open);
-          hanging.retainAll(open);
-          open.removeIf(transaction -> !isOld(transaction) || hanging.contains(transaction));
-          if (open.isEmpty() || lane.clock().monotonicMs() < nextReadMs) {
-            finish(Set.of());
-          } else {
-            // A producer that is still writing is not worth the read.
-            keepUnchanged(open, () -> askCoordinators(open));
-          }
-        });
+    scan(open -> {
+      firstSeenMs.keySet().retainAll(open);
+      hanging.retainAll(open);
+      open.removeIf(transaction -> !isOld(transaction) || hanging.contains(transaction));
+      if (open.isEmpty() || lane.clock().monotonicMs() < nextReadMs) {
+        finish(Set.of());
+      } else {
+        // A producer that is still writing is not worth the read.
+        keepUnchanged(open, () -> askCoordinators(open));
+      }
+    });
   }
 
   private boolean isOld(IdleTransaction transaction) {
@@ -126,10 +125,9 @@ final class HangingTransactionDetector {
                 .map(suspect -> suspect.producer.producerId())
                 .collect(Collectors.toSet()),
             live ->
-                suspects.removeIf(
-                    suspect ->
-                        suspect.producer.producerId() == live.producerId()
-                            && live.partitions().contains(suspect.partition)));
+                suspects.removeIf(suspect ->
+                    suspect.producer.producerId() == live.producerId()
+                        && live.partitions().contains(suspect.partition)));
     nextReadMs =
         startMs + Math.min(suspectAfterMs, PAUSE_FACTOR * (lane.clock().monotonicMs() - startMs));
     if (error != ErrorCode.NONE && error != lastError) {
@@ -158,11 +156,10 @@ final class HangingTransactionDetector {
   }
 
   private void keepUnchanged(Set<IdleTransaction> suspects, Runnable then) {
-    scan(
-        open -> {
-          suspects.retainAll(open);
-          then.run();
-        });
+    scan(open -> {
+      suspects.retainAll(open);
+      then.run();
+    });
   }
 
   /** Lists the open transactions, without waiting for a partition whose disk has stalled. */
@@ -172,11 +169,10 @@ final class HangingTransactionDetector {
         partitions.all().filter(HangingTransactionDetector::hasOpenTransaction).toList();
     for (PartitionHandle partition : blocked) {
       TopicPartition id = partition.topicPartition();
-      partition.describeProducers(
-          (error, producers) ->
-              producers.stream()
-                  .filter(producer -> producer.txnFirstOffset() >= 0)
-                  .forEach(producer -> open.add(new IdleTransaction(id, producer))));
+      partition.describeProducers((error, producers) ->
+          producers.stream()
+              .filter(producer -> producer.txnFirstOffset() >= 0)
+              .forEach(producer -> open.add(new IdleTransaction(id, producer))));
     }
     lane.schedule(blocked.isEmpty() ? 0 : SCAN_MS, () -> then.accept(new HashSet<>(open)));
   }

@@ -293,12 +293,11 @@ public final class KafkaBroker implements AutoCloseable {
     runtime.killed().thenRun(lifecycle::abandonSessionOnClose);
     // Added before the logs, so that it runs after they are closed. A disk that has stalled
     // meanwhile would block it.
-    runtime.add(
-        () -> {
-          if (stopsCleanly && !runtime.killed().isDone() && !runtime.isWritingLogs()) {
-            lifecycle().recordStop();
-          }
-        });
+    runtime.add(() -> {
+      if (stopsCleanly && !runtime.killed().isDone() && !runtime.isWritingLogs()) {
+        lifecycle().recordStop();
+      }
+    });
     lifecycle.onDirectoriesOpened(directories);
     await(lifecycle.checkClusterSupported());
     int storedId = directories.brokerId();
@@ -402,15 +401,14 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private void reportDiskFailures(LogDirectories directories, Runnable onAllLogDirsFailed) {
-    directories.onOffline(
-        failed -> {
-          lifecycle().reportLogDirEvent();
-          if (directories.online().isEmpty()) {
-            // If the broker is already shutting down, the maintenance lane has stopped and does not
-            // run the onAllLogDirsFailed callback.
-            runtime.maintenanceLane().execute(onAllLogDirsFailed);
-          }
-        });
+    directories.onOffline(failed -> {
+      lifecycle().reportLogDirEvent();
+      if (directories.online().isEmpty()) {
+        // If the broker is already shutting down, the maintenance lane has stopped and does not
+        // run the onAllLogDirsFailed callback.
+        runtime.maintenanceLane().execute(onAllLogDirsFailed);
+      }
+    });
     // Fail startup if all log directories went offline during log recovery, before the callback
     // above was registered.
     directories.checkOnline();
@@ -471,29 +469,25 @@ public final class KafkaBroker implements AutoCloseable {
     ConnectionQuotaDnsResolver quotaHostResolver =
         new ConnectionQuotaDnsResolver(network.quotas(), runtime.maintenanceLane());
     metadataCache.addImageListener(data.coordinators::onImage);
-    metadataCache.addImageListener(
-        (before, after) ->
-            stored.settings.onImage(
-                before,
-                after,
-                network.connectionQuotas(),
-                data.storage.replicaManager(),
-                lifecycle()::onApplyError));
-    metadataCache.addImageListener(
-        (before, after) ->
-            stored.settings.logHiddenValues(before, after, network.listeners()::advertised));
+    metadataCache.addImageListener((before, after) ->
+        stored.settings.onImage(
+            before,
+            after,
+            network.connectionQuotas(),
+            data.storage.replicaManager(),
+            lifecycle()::onApplyError));
+    metadataCache.addImageListener((before, after) ->
+        stored.settings.logHiddenValues(before, after, network.listeners()::advertised));
     CordonPublisher cordon =
         new CordonPublisher(lifecycle(), data.storage.logManager().directories());
     metadataCache.addImageListener(
         (before, after) -> cordon.onImage(after, stored.settings.effective()));
     metadataCache.addImageListener(stored.listenerReconfigurer::onImage);
-    metadataCache.addImageListener(
-        (before, after) ->
-            ClientQuotaLoader.onImage(network.quotas(), before, after, quotaHostResolver));
+    metadataCache.addImageListener((before, after) ->
+        ClientQuotaLoader.onImage(network.quotas(), before, after, quotaHostResolver));
     metadataCache.addImageListener(monitoring()::onImage);
-    metadataCache.addImageListener(
-        (before, after) ->
-            stored.unsupported.onImage(before, after, data.replicas::updateTopicConfig));
+    metadataCache.addImageListener((before, after) ->
+        stored.unsupported.onImage(before, after, data.replicas::updateTopicConfig));
   }
 
   /**
@@ -558,16 +552,15 @@ public final class KafkaBroker implements AutoCloseable {
     }
     monitoring()
         .addComponents(network, lifecycle(), data.storage, data.replication, data.coordinators);
-    serving.add(
-        () -> {
-          monitoring().setState(BrokerState.PENDING_CONTROLLED_SHUTDOWN);
-          try {
-            shutDownUnlessKilled(data.replication);
-            stopsCleanly = !data.storage.logManager().hasStalledDirectory();
-          } finally {
-            monitoring().setState(BrokerState.SHUTTING_DOWN);
-          }
-        });
+    serving.add(() -> {
+      monitoring().setState(BrokerState.PENDING_CONTROLLED_SHUTDOWN);
+      try {
+        shutDownUnlessKilled(data.replication);
+        stopsCleanly = !data.storage.logManager().hasStalledDirectory();
+      } finally {
+        monitoring().setState(BrokerState.SHUTTING_DOWN);
+      }
+    });
     monitoring().setState(BrokerState.RUNNING);
     network.open(runtime.maintenanceLane());
     IsrRejoinTracker rejoin =

@@ -45,14 +45,13 @@ final class MetricReporters implements Consumer<Settings>, AutoCloseable {
     settings = effective;
     if (changed) {
       BlockingTaskThreadPools.logins()
-          .execute(
-              () -> {
-                try {
-                  update();
-                } catch (ConfigException e) {
-                  log.warn("Cannot start Cruise Control's metrics reporter: {}", e.getMessage());
-                }
-              });
+          .execute(() -> {
+            try {
+              update();
+            } catch (ConfigException e) {
+              log.warn("Cannot start Cruise Control's metrics reporter: {}", e.getMessage());
+            }
+          });
     }
   }
 

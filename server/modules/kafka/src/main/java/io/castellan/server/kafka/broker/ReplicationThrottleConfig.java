@@ -106,11 +106,8 @@ final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
     return Stream.of(replicas.split(",", -1))
         .map(String::strip)
         .filter(entry -> entry.equals(ALL) || entry.endsWith(brokerSuffix))
-        .map(
-            entry ->
-                entry.equals(ALL)
-                    ? ALL
-                    : entry.substring(0, entry.length() - brokerSuffix.length()))
+        .map(entry ->
+            entry.equals(ALL) ? ALL : entry.substring(0, entry.length() - brokerSuffix.length()))
         .collect(Collectors.toUnmodifiableSet());
   }
 }

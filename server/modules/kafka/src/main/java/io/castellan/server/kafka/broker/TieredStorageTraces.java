@@ -22,9 +22,8 @@ record TieredStorageTraces(Settings settings, LogDirectories directories) {
   boolean existFor(String topic) {
     return hasCustomManager()
         || directories.online().stream()
-            .anyMatch(
-                directory ->
-                    Files.exists(directory.path().resolve(RemoteLogManager.CACHE_DIRECTORY)))
+            .anyMatch(directory ->
+                Files.exists(directory.path().resolve(RemoteLogManager.CACHE_DIRECTORY)))
         || directories.locations().entrySet().stream()
             .filter(log -> log.getKey().topic().equals(topic))
             .anyMatch(log -> startsBeforeSegments(log.getValue().directoryOf(log.getKey())));

@@ -82,14 +82,13 @@ final class TransactionCoordinatorService {
   }
 
   private void supplyProducerId(ProducerIdManager producerIds, String transactionalId) {
-    producerIds.next(
-        id -> {
-          if (id != null) {
-            shards.resume(
-                transactionalId,
-                (shard, nowMs, out) -> shard.onProducerId(transactionalId, id, nowMs, out));
-          }
-        });
+    producerIds.next(id -> {
+      if (id != null) {
+        shards.resume(
+            transactionalId,
+            (shard, nowMs, out) -> shard.onProducerId(transactionalId, id, nowMs, out));
+      }
+    });
   }
 
   private int transactionVersion() {

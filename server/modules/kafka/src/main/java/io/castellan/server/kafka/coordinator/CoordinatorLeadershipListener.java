@@ -44,15 +44,14 @@ public final class CoordinatorLeadershipListener implements ReplicaStateChangeAp
       // The groups must not wait for a log whose disk has stalled.
       runtime.onResignation(partition, state.leaderEpoch());
     }
-    return done.thenApply(
-        error -> {
-          if (error == ErrorCode.NONE && state.leader() == brokerId) {
-            runtime.onElection(partition, state.leaderEpoch());
-          } else {
-            resign(runtime, partition, state.leaderEpoch(), error);
-          }
-          return error;
-        });
+    return done.thenApply(error -> {
+      if (error == ErrorCode.NONE && state.leader() == brokerId) {
+        runtime.onElection(partition, state.leaderEpoch());
+      } else {
+        resign(runtime, partition, state.leaderEpoch(), error);
+      }
+      return error;
+    });
   }
 
   /**
@@ -79,11 +78,10 @@ public final class CoordinatorLeadershipListener implements ReplicaStateChangeAp
     if (runtime == null) {
       return done;
     }
-    return done.thenApply(
-        error -> {
-          resign(runtime, topicPartition.partition(), leaderEpoch, error);
-          return error;
-        });
+    return done.thenApply(error -> {
+      resign(runtime, topicPartition.partition(), leaderEpoch, error);
+      return error;
+    });
   }
 
   @Override

@@ -130,16 +130,15 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    */
   public void onElection(int partition, int leaderEpoch) {
     PartitionContext context = contexts.computeIfAbsent(partition, PartitionContext::new);
-    context.lane.execute(
-        () -> {
-          if (leaderEpoch > context.leaderEpoch) {
-            unload(context);
-            context.leaderEpoch = leaderEpoch;
-            context.loading = true;
-            context.failedLoads = 0;
-            startLoad(context);
-          }
-        });
+    context.lane.execute(() -> {
+      if (leaderEpoch > context.leaderEpoch) {
+        unload(context);
+        context.leaderEpoch = leaderEpoch;
+        context.loading = true;
+        context.failedLoads = 0;
+        startLoad(context);
+      }
+    });
   }
 
   /**
@@ -151,15 +150,14 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   public void onResignation(int partition, int leaderEpoch) {
     PartitionContext context = contexts.get(partition);
     if (context != null) {
-      context.lane.execute(
-          () -> {
-            if (leaderEpoch < 0 || leaderEpoch >= context.leaderEpoch) {
-              // If the given leader epoch is negative, forget the last known epoch. The partition
-              // may have been deleted, and its leader epochs start over if it is recreated.
-              context.leaderEpoch = Math.max(leaderEpoch, ANY_EPOCH);
-              unload(context);
-            }
-          });
+      context.lane.execute(() -> {
+        if (leaderEpoch < 0 || leaderEpoch >= context.leaderEpoch) {
+          // If the given leader epoch is negative, forget the last known epoch. The partition
+          // may have been deleted, and its leader epochs start over if it is recreated.
+          context.leaderEpoch = Math.max(leaderEpoch, ANY_EPOCH);
+          unload(context);
+        }
+      });
     }
   }
 
@@ -178,14 +176,13 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       PartitionContext context, int generation, CoordinatorLoadResult<S> loadResult) {
     Consumer<ErrorCode> onLoaded =
         outcome ->
-            context.lane.execute(
-                () -> {
-                  if (isCurrent(context, generation)) {
-                    activate(context, loadResult, outcome);
-                  } else {
-                    loadResult.shard().onUnloaded(now(context), new CoordinatorResult());
-                  }
-                });
+            context.lane.execute(() -> {
+              if (isCurrent(context, generation)) {
+                activate(context, loadResult, outcome);
+              } else {
+                loadResult.shard().onUnloaded(now(context), new CoordinatorResult());
+              }
+            });
     if (loadResult.error() == ErrorCode.NONE && loadResult.shard().waitsForReplicas()) {
       shardLog.awaitReplication(context.partition, onLoaded);
     } else {
@@ -282,14 +279,13 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     shardLog.awaitReplication(
         context.partition,
         error ->
-            context.lane.execute(
-                () -> {
-                  if (isCurrent(context, generation) && error == ErrorCode.NONE && !backOff) {
-                    startLoad(context);
-                  } else if (isCurrent(context, generation)) {
-                    scheduleReload(context, backOff ? ErrorCode.UNKNOWN_SERVER_ERROR : error);
-                  }
-                }));
+            context.lane.execute(() -> {
+              if (isCurrent(context, generation) && error == ErrorCode.NONE && !backOff) {
+                startLoad(context);
+              } else if (isCurrent(context, generation)) {
+                scheduleReload(context, backOff ? ErrorCode.UNKNOWN_SERVER_ERROR : error);
+              }
+            }));
   }
 
   /**
@@ -339,11 +335,10 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   /** Returns the number of partitions in a state: active, loading or failed. Thread-safe. */
   public long partitionCount(String state) {
     return contexts.values().stream()
-        .filter(
-            each ->
-                each.shard != null
-                    ? state.equals("active")
-                    : each.loading && state.equals(each.failedLoads == 0 ? "loading" : "failed"))
+        .filter(each ->
+            each.shard != null
+                ? state.equals("active")
+                : each.loading && state.equals(each.failedLoads == 0 ? "loading" : "failed"))
         .count();
   }
 
@@ -422,16 +417,15 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       return;
     }
     PartitionContext context = allContexts.get(index);
-    context.lane.execute(
-        () -> {
-          ErrorCode error = firstError;
-          if (context.shard != null) {
-            run(context, task, rejection -> {});
-          } else if (context.loading && firstError == ErrorCode.NONE) {
-            error = context.loadError;
-          }
-          runOnNext(allContexts, index + 1, error, task, onComplete);
-        });
+    context.lane.execute(() -> {
+      ErrorCode error = firstError;
+      if (context.shard != null) {
+        run(context, task, rejection -> {});
+      } else if (context.loading && firstError == ErrorCode.NONE) {
+        error = context.loadError;
+      }
+      runOnNext(allContexts, index + 1, error, task, onComplete);
+    });
   }
 
   /**
@@ -444,16 +438,15 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     PartitionContext context = contexts.get(partition);
     if (context != null) {
       Marker marker = new Marker(producerId, offset, committed);
-      context.lane.execute(
-          () -> {
-            S shard = context.shard;
-            if (shard != null) {
-              endTransaction(context, shard, marker);
-              scheduleTimer(context);
-            } else if (context.loading) {
-              context.earlyMarkers.add(marker);
-            }
-          });
+      context.lane.execute(() -> {
+        S shard = context.shard;
+        if (shard != null) {
+          endTransaction(context, shard, marker);
+          scheduleTimer(context);
+        } else if (context.loading) {
+          context.earlyMarkers.add(marker);
+        }
+      });
     }
   }
 
@@ -525,18 +518,17 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       long writtenMs = context.lane.clock().wallClockMs();
       BiConsumer<ErrorCode, Long> whenCommitted =
           (error, offset) ->
-              context.lane.execute(
-                  () -> {
-                    // If the shard was unloaded while this append was in flight, report the append
-                    // as failed. Otherwise the requests that wait for the append would never get an
-                    // error response.
-                    ErrorCode outcome =
-                        context.shard == shard ? error : ErrorCode.NOT_LEADER_OR_FOLLOWER;
-                    if (outcome == ErrorCode.NONE) {
-                      onWritten(context.openTransactions, append, offset, writtenMs);
-                    }
-                    onAppended(context, shard, append, outcome);
-                  });
+              context.lane.execute(() -> {
+                // If the shard was unloaded while this append was in flight, report the append
+                // as failed. Otherwise the requests that wait for the append would never get an
+                // error response.
+                ErrorCode outcome =
+                    context.shard == shard ? error : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+                if (outcome == ErrorCode.NONE) {
+                  onWritten(context.openTransactions, append, offset, writtenMs);
+                }
+                onAppended(context, shard, append, outcome);
+              });
       ByteBuf batch = encode(append, writtenMs);
       AppendTimes times = appendTimes;
       if (times == null) {

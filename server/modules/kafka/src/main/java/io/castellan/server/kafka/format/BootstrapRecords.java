@@ -49,9 +49,8 @@ public record BootstrapRecords(List<MetadataRecord> records) {
       }
     }
     byName.forEach((name, level) -> records.add(new FeatureLevelRecord(name, level)));
-    users.forEach(
-        (user, credentials) ->
-            credentials.forEach((mechanism, text) -> records.add(scram(user, mechanism, text))));
+    users.forEach((user, credentials) ->
+        credentials.forEach((mechanism, text) -> records.add(scram(user, mechanism, text))));
     return new BootstrapRecords(List.copyOf(records));
   }
 

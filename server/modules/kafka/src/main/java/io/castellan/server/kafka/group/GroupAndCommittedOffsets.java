@@ -105,17 +105,16 @@ final class GroupAndCommittedOffsets {
     inFlightCommits.forEach(
         commit -> commit.offsets().forEach(offset -> beingCommitted.add(offset.partition())));
     List<TopicPartition> expired = new ArrayList<>();
-    offsets.forEach(
-        (partition, committed) -> {
-          long sinceMs = retention.retentionStartMs(partition.topic(), committed.commitTimeMs());
-          boolean isExpired =
-              committed.expireTimeMs() >= 0
-                  ? sinceMs >= 0 && nowMs >= committed.expireTimeMs()
-                  : sinceMs >= 0 && nowMs - sinceMs >= retentionMs;
-          if (isExpired && !beingCommitted.contains(partition)) {
-            expired.add(partition);
-          }
-        });
+    offsets.forEach((partition, committed) -> {
+      long sinceMs = retention.retentionStartMs(partition.topic(), committed.commitTimeMs());
+      boolean isExpired =
+          committed.expireTimeMs() >= 0
+              ? sinceMs >= 0 && nowMs >= committed.expireTimeMs()
+              : sinceMs >= 0 && nowMs - sinceMs >= retentionMs;
+      if (isExpired && !beingCommitted.contains(partition)) {
+        expired.add(partition);
+      }
+    });
     return expired;
   }
 

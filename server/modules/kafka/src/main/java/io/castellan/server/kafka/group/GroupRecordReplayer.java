@@ -101,23 +101,20 @@ final class GroupRecordReplayer {
     }
     modernGroups
         .values()
-        .forEach(
-            ofKind ->
-                ofKind
-                    .values()
-                    .forEach(
-                        group -> {
-                          // The log may hold two groups of different types with the same id, if the
-                          // deletion of one was incomplete. In that case, keep the group that has
-                          // members.
-                          GroupAndCommittedOffsets other = groups.get(group.id());
-                          boolean superseded =
-                              group.isEmpty() && other != null && !other.group.isEmpty();
-                          if (group.hasRecords() && !superseded) {
-                            groups.put(group);
-                            group.onLoaded(nowMs, out);
-                          }
-                        }));
+        .forEach(ofKind ->
+            ofKind
+                .values()
+                .forEach(group -> {
+                  // The log may hold two groups of different types with the same id, if the
+                  // deletion of one was incomplete. In that case, keep the group that has
+                  // members.
+                  GroupAndCommittedOffsets other = groups.get(group.id());
+                  boolean superseded = group.isEmpty() && other != null && !other.group.isEmpty();
+                  if (group.hasRecords() && !superseded) {
+                    groups.put(group);
+                    group.onLoaded(nowMs, out);
+                  }
+                }));
     finishTransaction(nowMs);
     loadGuard = LoadGuard.NONE;
   }
@@ -127,13 +124,12 @@ final class GroupRecordReplayer {
    * transaction are discarded.
    */
   void finishTransaction(long nowMs) {
-    storedOffsets.drainTo(
-        (groupId, offsets) -> {
-          GroupAndCommittedOffsets entry = groups.getOrCreate(groupId, nowMs);
-          entry.addOffsets(offsets);
-          groups.count(entry);
-          loadGuard.check();
-        });
+    storedOffsets.drainTo((groupId, offsets) -> {
+      GroupAndCommittedOffsets entry = groups.getOrCreate(groupId, nowMs);
+      entry.addOffsets(offsets);
+      groups.count(entry);
+      loadGuard.check();
+    });
     storedGroupBytes = 0;
     groups.budget().setLoading(0);
     modernGroups.clear();

@@ -39,13 +39,12 @@ public final class CpuHeavyRequestExecutor {
       return;
     }
     executor()
-        .execute(
-            () -> {
-              try {
-                work.run();
-              } catch (RuntimeException | StackOverflowError e) {
-                responder.fail(context, e);
-              }
-            });
+        .execute(() -> {
+          try {
+            work.run();
+          } catch (RuntimeException | StackOverflowError e) {
+            responder.fail(context, e);
+          }
+        });
   }
 }

@@ -20,16 +20,15 @@ public final class DiskReadExecutor {
   /** Computes the response on a disk thread and sends it. */
   public <R extends Record> void respondAsync(
       RequestContext context, KafkaRequestResponder<R> responder, Supplier<R> work) {
-    executor.execute(
-        () -> {
-          R response;
-          try {
-            response = work.get();
-          } catch (RuntimeException e) {
-            responder.fail(context, e);
-            return;
-          }
-          responder.send(response);
-        });
+    executor.execute(() -> {
+      R response;
+      try {
+        response = work.get();
+      } catch (RuntimeException e) {
+        responder.fail(context, e);
+        return;
+      }
+      responder.send(response);
+    });
   }
 }

@@ -86,14 +86,13 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
   public void retain(Set<Integer> liveBrokers) {
     entries
         .entrySet()
-        .removeIf(
-            entry -> {
-              boolean gone = !liveBrokers.contains(entry.getKey());
-              if (gone) {
-                entry.getValue().client.close();
-              }
-              return gone;
-            });
+        .removeIf(entry -> {
+          boolean gone = !liveBrokers.contains(entry.getKey());
+          if (gone) {
+            entry.getValue().client.close();
+          }
+          return gone;
+        });
   }
 
   private CacheEntry<T> open(BrokerEndpoint endpoint) {

@@ -226,17 +226,16 @@ final class ControllerListenerConfig implements ConfigStore.NodeCheck, AutoClose
 
   private Map<String, String> select(Map<String, String> config, boolean withUnprefixed) {
     Map<String, String> entries = new TreeMap<>();
-    config.forEach(
-        (name, value) -> {
-          String listener = Settings.listenerOf(name);
-          boolean applies =
-              listener == null
-                  ? withUnprefixed && (isLimit(name) || DynamicBrokerConfigKeys.isListenerKey(name))
-                  : node.listeners().names().contains(listener.toUpperCase(Locale.ROOT));
-          if (applies || ConfigProviderResolver.isProviderKey(name)) {
-            entries.put(name, value);
-          }
-        });
+    config.forEach((name, value) -> {
+      String listener = Settings.listenerOf(name);
+      boolean applies =
+          listener == null
+              ? withUnprefixed && (isLimit(name) || DynamicBrokerConfigKeys.isListenerKey(name))
+              : node.listeners().names().contains(listener.toUpperCase(Locale.ROOT));
+      if (applies || ConfigProviderResolver.isProviderKey(name)) {
+        entries.put(name, value);
+      }
+    });
     return entries;
   }
 

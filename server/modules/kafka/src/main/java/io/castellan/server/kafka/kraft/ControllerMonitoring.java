@@ -38,16 +38,15 @@ public final class ControllerMonitoring implements ServerMetricsReader, AutoClos
     ControllerMonitoring monitoring = new ControllerMonitoring();
     MetricRegistry registry = monitoring.registry;
     long startedMs = Clock.SYSTEM.wallClockMs();
-    registry.declareLazily(
-        unused -> {
-          node.declareMetrics(registry);
-          node.declareOwnMetrics(registry, startedMs);
-          requireNonNull(node.controllers().local()).declareMetrics(registry);
-          node.replicationStats().declareControllerMetrics(registry);
-          new ControllerMetrics(node::isActiveController, () -> node.image().cluster())
-              .declare(registry);
-          StateBudgetMetrics.declare(registry, StateBudget.PROCESS);
-        });
+    registry.declareLazily(unused -> {
+      node.declareMetrics(registry);
+      node.declareOwnMetrics(registry, startedMs);
+      requireNonNull(node.controllers().local()).declareMetrics(registry);
+      node.replicationStats().declareControllerMetrics(registry);
+      new ControllerMetrics(node::isActiveController, () -> node.image().cluster())
+          .declare(registry);
+      StateBudgetMetrics.declare(registry, StateBudget.PROCESS);
+    });
     InetSocketAddress address = PrometheusAddress.parse(System::getProperty);
     if (address != null) {
       monitoring.resources.add(new PrometheusEndpoint(node.transport(), address, monitoring, true));

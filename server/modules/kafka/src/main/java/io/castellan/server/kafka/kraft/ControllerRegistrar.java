@@ -42,19 +42,17 @@ final class ControllerRegistrar {
             UuidGenerator.next(),
             false,
             endpoints.entrySet().stream()
-                .map(
-                    e ->
-                        new ControllerRegistration.Request.Listener(
-                            e.getKey(),
-                            e.getValue().host(),
-                            e.getValue().port(),
-                            protocol(settings, e.getKey())))
+                .map(e ->
+                    new ControllerRegistration.Request.Listener(
+                        e.getKey(),
+                        e.getValue().host(),
+                        e.getValue().port(),
+                        protocol(settings, e.getKey())))
                 .toList(),
             KraftFeatures.SUPPORTED.entrySet().stream()
-                .map(
-                    f ->
-                        new ControllerRegistration.Request.Feature(
-                            f.getKey(), (short) f.getValue().min(), (short) f.getValue().max()))
+                .map(f ->
+                    new ControllerRegistration.Request.Feature(
+                        f.getKey(), (short) f.getValue().min(), (short) f.getValue().max()))
                 .toList());
     this.image = image;
     this.channel = channel;

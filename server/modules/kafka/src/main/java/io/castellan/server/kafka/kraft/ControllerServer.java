@@ -153,14 +153,13 @@ final class ControllerServer implements AutoCloseable {
     // Quotas are for the clients behind Envelopes. They must never hold up the quorum's own
     // traffic.
     ClientQuotaManager quotas = ClientQuotaLoader.create(config.clients(), lane.clock());
-    cache.addImageListener(
-        (before, after) -> {
-          if (before.userConfigs() != after.userConfigs()
-              || before.entityConfigs() != after.entityConfigs()
-              || before.controllerId() != after.controllerId()) {
-            quotas.update(ClientQuotaLoader.quotaSnapshot(after));
-          }
-        });
+    cache.addImageListener((before, after) -> {
+      if (before.userConfigs() != after.userConfigs()
+          || before.entityConfigs() != after.entityConfigs()
+          || before.controllerId() != after.controllerId()) {
+        quotas.update(ClientQuotaLoader.quotaSnapshot(after));
+      }
+    });
     registry.register(
         Envelope.Request.class,
         new EnvelopeHandler(

@@ -56,15 +56,13 @@ record DescribeControllersHandler(String clusterId, Supplier<MetadataImage> imag
     } else {
       List<DescribeCluster.Response.Broker> controllers =
           current.controllers().values().stream()
-              .flatMap(
-                  controller ->
-                      controller.endPoints().stream()
-                          .filter(e -> e.name().equals(context.listenerName()))
-                          .limit(1)
-                          .map(
-                              e ->
-                                  new DescribeCluster.Response.Broker(
-                                      controller.controllerId(), e.host(), e.port(), null, false)))
+              .flatMap(controller ->
+                  controller.endPoints().stream()
+                      .filter(e -> e.name().equals(context.listenerName()))
+                      .limit(1)
+                      .map(e ->
+                          new DescribeCluster.Response.Broker(
+                              controller.controllerId(), e.host(), e.port(), null, false)))
               .toList();
       int leader = raft.leader().leaderId();
       responder.send(

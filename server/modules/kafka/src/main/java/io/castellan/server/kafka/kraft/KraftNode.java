@@ -164,11 +164,10 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
     controller = role;
     loader = new MetadataLoader(settings, raft, role, state, previousRun::mayDrop);
     ListenerSecurityFactory security =
-        ListenerSecurityFactory.forControllers(
-            user ->
-                role == null
-                    ? Map.of()
-                    : role.image().cluster().userConfigs().getOrDefault(user, Map.of()));
+        ListenerSecurityFactory.forControllers(user ->
+            role == null
+                ? Map.of()
+                : role.image().cluster().userConfigs().getOrDefault(user, Map.of()));
     boolean isAlone = role != null && raft.voters().ids().equals(List.of(settings.nodeId()));
     listenerConfig =
         resources.add(

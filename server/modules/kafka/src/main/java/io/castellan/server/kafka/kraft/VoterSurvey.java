@@ -68,11 +68,10 @@ record VoterSurvey(KraftSettings settings, ControllerFinder controllers, PortPro
       reports.add(ownReport());
     }
     others()
-        .forEach(
-            (id, address) ->
-                reports.add(
-                    ReportCalls.askOnce(controllers.clients().apply(address, config), id)
-                        .exceptionally(failure -> PeerReports.of(List.of(PeerReport.silent(id))))));
+        .forEach((id, address) ->
+            reports.add(
+                ReportCalls.askOnce(controllers.clients().apply(address, config), id)
+                    .exceptionally(failure -> PeerReports.of(List.of(PeerReport.silent(id))))));
     return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
         .thenApply(
             done -> PeerReports.merge(reports.stream().map(CompletableFuture::join).toList()));

@@ -123,11 +123,10 @@ final class GapMarkers implements LogSegmentRepairer.GapFiller {
         && (open == null || open.txnFirstOffset() > first)
         && Arrays.stream(segments, segmentIndex, segments.length)
             .flatMap(later -> later.txnIndex().all().stream())
-            .noneMatch(
-                txn ->
-                    txn.producerId() == producer.producerId
-                        && txn.firstOffset() <= first
-                        && first <= txn.lastOffset());
+            .noneMatch(txn ->
+                txn.producerId() == producer.producerId
+                    && txn.firstOffset() <= first
+                    && first <= txn.lastOffset());
   }
 
   /** Returns the type of the producer's first marker after the gap, or null if none can be read. */

@@ -789,9 +789,8 @@ public final class PartitionLog {
     notifyChangeListener();
     if (Files.notExists(directory)
         || Arrays.stream(segments.array())
-            .anyMatch(
-                segment ->
-                    segment.isDamaged() || segment.isLogMissing() || segment.needsReindex())) {
+            .anyMatch(segment ->
+                segment.isDamaged() || segment.isLogMissing() || segment.needsReindex())) {
       new PartitionLogRepairer(this, segments, owner, this::onSegmentsRepaired).run();
       repairPending = true;
     }

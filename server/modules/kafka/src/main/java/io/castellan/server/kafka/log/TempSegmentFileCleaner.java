@@ -70,11 +70,10 @@ final class TempSegmentFileCleaner {
   /** Returns a directory's {@code .log} files in offset order, without modifying anything. */
   static List<Path> logFiles(Path directory) {
     return list(directory).stream()
-        .filter(
-            file -> {
-              String name = file.getFileName().toString();
-              return name.endsWith(SegmentFiles.LOG) && SegmentFiles.offsetOf(name) != null;
-            })
+        .filter(file -> {
+          String name = file.getFileName().toString();
+          return name.endsWith(SegmentFiles.LOG) && SegmentFiles.offsetOf(name) != null;
+        })
         .toList();
   }
 

@@ -33,9 +33,9 @@
  *
  * <h2>Rejected alternatives</h2>
  *
- * <p>Memory-mapped indexes: a page fault stalls a lane or event loop invisibly, and a full disk raises
- * SIGBUS instead of an error. Instead, a lookup in a
- * closed segment costs a few small page cache reads per fetch.
+ * <p>Memory-mapped indexes: a page fault stalls a lane or event loop invisibly, and a full disk
+ * raises SIGBUS instead of an error. Instead, a lookup in a closed segment costs a few small page
+ * cache reads per fetch.
  */
 @NullMarked
 package io.castellan.server.kafka.log;

@@ -206,9 +206,8 @@ public final class BrokerLogCluster implements LogCluster {
     }
     return image.partitions().stream()
         .takeWhile(state -> state.partition() < image.partitions().size())
-        .map(
-            state ->
-                new Placement(state.leader(), state.leaderEpoch(), state.replicas(), state.isr()))
+        .map(state ->
+            new Placement(state.leader(), state.leaderEpoch(), state.replicas(), state.isr()))
         .toList();
   }
 
@@ -233,12 +232,11 @@ public final class BrokerLogCluster implements LogCluster {
     metadata.addImageListener((before, after) -> changed.run());
     replicas
         .registry()
-        .addRoleListener(
-            partition -> {
-              if (LogCluster.isPrivate(partition.topic())) {
-                changed.run();
-              }
-            });
+        .addRoleListener(partition -> {
+          if (LogCluster.isPrivate(partition.topic())) {
+            changed.run();
+          }
+        });
     // The image listener is added on its lane, and would miss a change that is queued before it.
     metadata.awaitImage(image -> true, 0, image -> changed.run(), changed);
   }

@@ -57,15 +57,14 @@ final class PeerConnector extends ChannelInboundHandlerAdapter {
                 });
     new Dialer()
         .connect(bootstrap, address)
-        .addListener(
-            (Future<Channel> connected) -> {
-              if (connected.isSuccess()) {
-                connector.failAfter(connected.getNow(), timeoutMs);
-                connected.getNow().writeAndFlush(PeerUpgrade.request());
-              } else {
-                connector.fail(String.valueOf(connected.cause().getMessage()));
-              }
-            });
+        .addListener((Future<Channel> connected) -> {
+          if (connected.isSuccess()) {
+            connector.failAfter(connected.getNow(), timeoutMs);
+            connected.getNow().writeAndFlush(PeerUpgrade.request());
+          } else {
+            connector.fail(String.valueOf(connected.cause().getMessage()));
+          }
+        });
     return connector.result;
   }
 

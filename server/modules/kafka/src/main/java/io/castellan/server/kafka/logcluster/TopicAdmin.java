@@ -167,9 +167,8 @@ final class TopicAdmin {
 
   private static ErrorCode firstError(AdminResult<Map<PartitionId, AdminError>> result) {
     return result.value().values().stream()
-        .map(
-            e ->
-                e.ignoring(ErrorCode.ELECTION_NOT_NEEDED, ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE))
+        .map(e ->
+            e.ignoring(ErrorCode.ELECTION_NOT_NEEDED, ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE))
         .reduce(result.error(), AdminError::or)
         .code();
   }
@@ -181,15 +180,14 @@ final class TopicAdmin {
     var unused =
         controller
             .send(call.map(TopicAdmin::firstError))
-            .whenComplete(
-                (error, failure) -> {
-                  controller.close();
-                  if (failure == null) {
-                    completing(result, action, topic).accept(error);
-                  } else {
-                    result.completeExceptionally(failure(action, topic, failure.getMessage()));
-                  }
-                });
+            .whenComplete((error, failure) -> {
+              controller.close();
+              if (failure == null) {
+                completing(result, action, topic).accept(error);
+              } else {
+                result.completeExceptionally(failure(action, topic, failure.getMessage()));
+              }
+            });
     return result;
   }
 

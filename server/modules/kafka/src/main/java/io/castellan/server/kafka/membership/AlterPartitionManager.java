@@ -84,24 +84,22 @@ public final class AlterPartitionManager implements IsrChangeSubmitter {
       Uuid topicId,
       IsrChange change,
       Consumer<AlterPartitionResult> callback) {
-    lane.execute(
-        () -> {
-          PendingChange older =
-              unsent.put(topicPartition, new PendingChange(topicId, change, callback));
-          if (older != null) {
-            older.callback.accept(new AlterPartitionResult.Unknown());
-          }
-          if (!sendScheduled) {
-            // Send only after the tasks already queued on the lane have run, so that one
-            // AlterPartition request carries their ISR changes too.
-            sendScheduled = true;
-            lane.execute(
-                () -> {
-                  sendScheduled = false;
-                  controllerClient.withController(this::send);
-                });
-          }
+    lane.execute(() -> {
+      PendingChange older =
+          unsent.put(topicPartition, new PendingChange(topicId, change, callback));
+      if (older != null) {
+        older.callback.accept(new AlterPartitionResult.Unknown());
+      }
+      if (!sendScheduled) {
+        // Send only after the tasks already queued on the lane have run, so that one
+        // AlterPartition request carries their ISR changes too.
+        sendScheduled = true;
+        lane.execute(() -> {
+          sendScheduled = false;
+          controllerClient.withController(this::send);
         });
+      }
+    });
   }
 
   private void send(@Nullable ActiveController controllerApi) {
@@ -110,9 +108,8 @@ public final class AlterPartitionManager implements IsrChangeSubmitter {
       return;
     }
     Map<IsrChangeRequest, Consumer<AlterPartitionResult>> batch = new LinkedHashMap<>();
-    unsent.forEach(
-        (partition, pending) ->
-            batch.put(toIsrChangeRequest(partition, pending.change), pending.callback));
+    unsent.forEach((partition, pending) ->
+        batch.put(toIsrChangeRequest(partition, pending.change), pending.callback));
     unsent.clear();
     controllerApi.alterIsrs(
         List.copyOf(batch.keySet()),
@@ -171,12 +168,11 @@ public final class AlterPartitionManager implements IsrChangeSubmitter {
         response -> {
           if (response != null) {
             parseResults(batch, response)
-                .forEach(
-                    (partition, result) -> {
-                      if (!(result instanceof AlterPartitionResult.Unknown)) {
-                        requireNonNull(batch.remove(partition)).callback.accept(result);
-                      }
-                    });
+                .forEach((partition, result) -> {
+                  if (!(result instanceof AlterPartitionResult.Unknown)) {
+                    requireNonNull(batch.remove(partition)).callback.accept(result);
+                  }
+                });
           }
           finishRequest(batch);
         });
@@ -185,16 +181,14 @@ public final class AlterPartitionManager implements IsrChangeSubmitter {
   private AlterPartition.Request buildRequest(
       Map<TopicPartition, PendingChange> batch, int apiVersion) {
     Map<String, AlterPartition.Request.TopicData> topics = new LinkedHashMap<>();
-    batch.forEach(
-        (partition, pending) ->
-            topics
-                .computeIfAbsent(
-                    partition.topic(),
-                    name ->
-                        new AlterPartition.Request.TopicData(
-                            name, pending.topicId, new ArrayList<>()))
-                .partitions()
-                .add(toPartitionData(partition.partition(), pending.change, apiVersion)));
+    batch.forEach((partition, pending) ->
+        topics
+            .computeIfAbsent(
+                partition.topic(),
+                name ->
+                    new AlterPartition.Request.TopicData(name, pending.topicId, new ArrayList<>()))
+            .partitions()
+            .add(toPartitionData(partition.partition(), pending.change, apiVersion)));
     return new AlterPartition.Request(
         brokerId.getAsInt(), controllerClient.brokerEpoch(), List.copyOf(topics.values()));
   }
@@ -263,10 +257,9 @@ public final class AlterPartitionManager implements IsrChangeSubmitter {
         lane.schedule(
             RETRY_MS,
             () -> {
-              unanswered.forEach(
-                  (partition, pending) -> {
-                    pending.callback.accept(new AlterPartitionResult.Unknown());
-                  });
+              unanswered.forEach((partition, pending) -> {
+                pending.callback.accept(new AlterPartitionResult.Unknown());
+              });
               requestInFlight = false;
               send();
             });

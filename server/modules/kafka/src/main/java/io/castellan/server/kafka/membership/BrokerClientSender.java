@@ -40,20 +40,19 @@ public final class BrokerClientSender implements AlterPartitionManager.Sender {
     // The inter-broker protocol version does not determine which versions the controller supports.
     client.negotiate(
         supported ->
-            lane.execute(
-                () -> {
-                  int version =
-                      supported.usableVersion(
-                          ApiKey.ALTER_PARTITION,
-                          Math.min(maxVersion, ApiKey.ALTER_PARTITION.maxVersion()));
-                  client.send(
+            lane.execute(() -> {
+              int version =
+                  supported.usableVersion(
                       ApiKey.ALTER_PARTITION,
-                      version,
-                      request.apply(version),
-                      AlterPartition.Response.class,
-                      response -> lane.execute(() -> done.accept(response)),
-                      onFailure);
-                }),
+                      Math.min(maxVersion, ApiKey.ALTER_PARTITION.maxVersion()));
+              client.send(
+                  ApiKey.ALTER_PARTITION,
+                  version,
+                  request.apply(version),
+                  AlterPartition.Response.class,
+                  response -> lane.execute(() -> done.accept(response)),
+                  onFailure);
+            }),
         onFailure);
   }
 }

@@ -24,31 +24,29 @@ public final class RetentionDigest {
   @SuppressWarnings("ReferenceEquality") // An image shares what has not changed.
   public static void follow(MetadataCache cache, LogManager logs) {
     String id = Integer.toString(cache.brokerId());
-    cache.addImageListener(
-        (before, after) -> {
-          if (before.topicConfigs() != after.topicConfigs()
-              || !before.brokerConfig("").equals(after.brokerConfig(""))
-              || !before.brokerConfig(id).equals(after.brokerConfig(id))) {
-            save(cache, id, logs);
-          }
-        });
+    cache.addImageListener((before, after) -> {
+      if (before.topicConfigs() != after.topicConfigs()
+          || !before.brokerConfig("").equals(after.brokerConfig(""))
+          || !before.brokerConfig(id).equals(after.brokerConfig(id))) {
+        save(cache, id, logs);
+      }
+    });
     save(cache, id, logs);
   }
 
   private static void save(MetadataCache cache, String id, LogManager logs) {
     for (LogDirectory directory : logs.directories().online()) {
       logs.checkpointLane(directory)
-          .executeOnLaneThread(
-              () -> {
-                ClusterImage image = cache.image();
-                directory
-                    .state()
-                    .setRetention(
-                        of(image.topicConfigs(), image.brokerConfig(""), image.brokerConfig(id)));
-                if (directory.isInPlace()) {
-                  directory.state().sync();
-                }
-              });
+          .executeOnLaneThread(() -> {
+            ClusterImage image = cache.image();
+            directory
+                .state()
+                .setRetention(
+                    of(image.topicConfigs(), image.brokerConfig(""), image.brokerConfig(id)));
+            if (directory.isInPlace()) {
+              directory.state().sync();
+            }
+          });
     }
   }
 

@@ -68,14 +68,13 @@ public final class RunRecorder {
 
   /** Takes the result of {@link StartGuard#check}, before any log is created. */
   public void setReplicas(Map<TopicPartition, AssignedReplica> replicas) {
-    replicas.forEach(
-        (partition, replica) -> {
-          if (replica.replicaCount() == 1) {
-            unreplicated.add(partition);
-          } else if (replica.isInSync() && directories.directoryOf(partition) == null) {
-            lacksInSyncLog = true;
-          }
-        });
+    replicas.forEach((partition, replica) -> {
+      if (replica.replicaCount() == 1) {
+        unreplicated.add(partition);
+      } else if (replica.isInSync() && directories.directoryOf(partition) == null) {
+        lacksInSyncLog = true;
+      }
+    });
   }
 
   /** Prepares for a crash after the metadata has taken a number up to this one. */

@@ -168,15 +168,14 @@ public final class StartGuard {
       Map<TopicPartition, String> assigned,
       Set<Integer> running) {
     Map<TopicPartition, Replica> located = new HashMap<>();
-    replicas.forEach(
-        (partition, state) -> {
-          Directory found = recorded.get(directories.directoryOf(partition));
-          String id = assigned.getOrDefault(partition, StartDecision.UNASSIGNED);
-          boolean hasRunningPeer =
-              state.registeredPeers().stream().anyMatch(peer -> running.contains(peer.id()));
-          located.put(
-              partition, new Replica(state, id, found == null ? null : found.id(), hasRunningPeer));
-        });
+    replicas.forEach((partition, state) -> {
+      Directory found = recorded.get(directories.directoryOf(partition));
+      String id = assigned.getOrDefault(partition, StartDecision.UNASSIGNED);
+      boolean hasRunningPeer =
+          state.registeredPeers().stream().anyMatch(peer -> running.contains(peer.id()));
+      located.put(
+          partition, new Replica(state, id, found == null ? null : found.id(), hasRunningPeer));
+    });
     return located;
   }
 
@@ -229,19 +228,18 @@ public final class StartGuard {
 
   /** With older metadata the ISRs may be out of date, so every replica must catch up. */
   private void markDirectories(Verdict verdict, boolean isMetadataOlder) {
-    recorded.forEach(
-        (directory, own) -> {
-          if (verdict.outdated().contains(own.id())) {
-            log.warn(
-                "A log directory may be an older copy; its replicas catch up where another has more directory={}",
-                directory.path());
-            directories.markOutdated(directory);
-          } else if (isMetadataOlder) {
-            log.warn(
-                "Continuing with metadata from before the end of the last run. Later changes of ACLs, users and configs are not in it directory={}",
-                directory.path());
-            directories.suspect(directory);
-          }
-        });
+    recorded.forEach((directory, own) -> {
+      if (verdict.outdated().contains(own.id())) {
+        log.warn(
+            "A log directory may be an older copy; its replicas catch up where another has more directory={}",
+            directory.path());
+        directories.markOutdated(directory);
+      } else if (isMetadataOlder) {
+        log.warn(
+            "Continuing with metadata from before the end of the last run. Later changes of ACLs, users and configs are not in it directory={}",
+            directory.path());
+        directories.suspect(directory);
+      }
+    });
   }
 }

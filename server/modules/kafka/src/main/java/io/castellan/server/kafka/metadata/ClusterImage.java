@@ -295,14 +295,13 @@ public final class ClusterImage {
       return before;
     }
     ShardedImmutableMap.Editor<K, Map<String, String>> merged = before.edit();
-    changes.forEach(
-        (entity, config) -> {
-          if (config.isEmpty()) {
-            merged.remove(entity);
-          } else {
-            merged.put(entity, Map.copyOf(config));
-          }
-        });
+    changes.forEach((entity, config) -> {
+      if (config.isEmpty()) {
+        merged.remove(entity);
+      } else {
+        merged.put(entity, Map.copyOf(config));
+      }
+    });
     return merged.build();
   }
 }

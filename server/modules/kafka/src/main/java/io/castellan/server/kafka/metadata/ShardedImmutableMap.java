@@ -101,12 +101,11 @@ public final class ShardedImmutableMap<K, V> extends AbstractMap<K, V> {
         before.keySet().stream()
             .filter(key -> !after.containsKey(key))
             .forEach(key -> action.accept(key, null));
-        after.forEach(
-            (key, value) -> {
-              if (before.get(key) != value) {
-                action.accept(key, value);
-              }
-            });
+        after.forEach((key, value) -> {
+          if (before.get(key) != value) {
+            action.accept(key, value);
+          }
+        });
       }
     }
   }

@@ -37,26 +37,25 @@ public final class ClientTelemetryExporter {
     // different client names or labels can become equal once sanitized.
     Map<String, Map<MetricLabels, Double>> gauges = new TreeMap<>();
     Map<String, Map<MetricLabels, Double>> counters = new TreeMap<>();
-    telemetry.forEachSample(
-        (id, name, labels, isCounter, value) -> {
-          // Remove duplicate and reserved labels, because they would make Prometheus reject the
-          // whole scrape.
-          Map<String, String> uniqueLabels = new TreeMap<>();
-          uniqueLabels.put("client_instance_id", id.toString());
-          labels.forEach((key, labelValue) -> uniqueLabels.putIfAbsent(sanitize(key), labelValue));
-          uniqueLabels.keySet().removeIf(key -> key.startsWith("__"));
-          // Drop labels with an empty value, which Prometheus treats as absent.
-          uniqueLabels.values().removeIf(String::isEmpty);
+    telemetry.forEachSample((id, name, labels, isCounter, value) -> {
+      // Remove duplicate and reserved labels, because they would make Prometheus reject the
+      // whole scrape.
+      Map<String, String> uniqueLabels = new TreeMap<>();
+      uniqueLabels.put("client_instance_id", id.toString());
+      labels.forEach((key, labelValue) -> uniqueLabels.putIfAbsent(sanitize(key), labelValue));
+      uniqueLabels.keySet().removeIf(key -> key.startsWith("__"));
+      // Drop labels with an empty value, which Prometheus treats as absent.
+      uniqueLabels.values().removeIf(String::isEmpty);
 
-          List<String> namesAndValues = new ArrayList<>();
-          uniqueLabels.forEach(
-              (key, labelValue) -> Collections.addAll(namesAndValues, key, labelValue));
-          (isCounter ? counters : gauges)
-              .computeIfAbsent(
-                  withClientPrefix(sanitize(name)) + (isCounter ? "_total" : ""),
-                  n -> new LinkedHashMap<>())
-              .putIfAbsent(new MetricLabels(namesAndValues), value);
-        });
+      List<String> namesAndValues = new ArrayList<>();
+      uniqueLabels.forEach(
+          (key, labelValue) -> Collections.addAll(namesAndValues, key, labelValue));
+      (isCounter ? counters : gauges)
+          .computeIfAbsent(
+              withClientPrefix(sanitize(name)) + (isCounter ? "_total" : ""),
+              n -> new LinkedHashMap<>())
+          .putIfAbsent(new MetricLabels(namesAndValues), value);
+    });
     for (String name : counters.keySet()) {
       // A client's gauge "x.total" and counter "x" would both be exported as "x_total". Prometheus
       // allows only one type per metric name, so rename the gauge.

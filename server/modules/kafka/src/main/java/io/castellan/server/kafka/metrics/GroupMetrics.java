@@ -150,15 +150,14 @@ public final class GroupMetrics {
   private CompletableFuture<?> refresh() {
     long sequence = refreshCount.incrementAndGet();
     CompletableFuture<Void> done = new CompletableFuture<>();
-    source.collect(
-        groups -> {
-          // Concurrent refreshes of the group metrics can finish out of order, so keep the result
-          // of the one that started last.
-          latest.accumulateAndGet(
-              new Refreshed(sequence, groups, exportedLags(groups), lagByTopic(groups)),
-              (current, next) -> next.sequence > current.sequence ? next : current);
-          done.complete(null);
-        });
+    source.collect(groups -> {
+      // Concurrent refreshes of the group metrics can finish out of order, so keep the result
+      // of the one that started last.
+      latest.accumulateAndGet(
+          new Refreshed(sequence, groups, exportedLags(groups), lagByTopic(groups)),
+          (current, next) -> next.sequence > current.sequence ? next : current);
+      done.complete(null);
+    });
     return done;
   }
 
@@ -194,11 +193,9 @@ public final class GroupMetrics {
       }
     }
     Map<MetricLabels, Long> sums = new HashMap<>();
-    byGroup.forEach(
-        (group, byTopic) ->
-            byTopic.forEach(
-                (topic, lag) ->
-                    sums.put(MetricLabels.NONE.with("group", group).with("topic", topic), lag)));
+    byGroup.forEach((group, byTopic) ->
+        byTopic.forEach((topic, lag) ->
+            sums.put(MetricLabels.NONE.with("group", group).with("topic", topic), lag)));
     return sums;
   }
 

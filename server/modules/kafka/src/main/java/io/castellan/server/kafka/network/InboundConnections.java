@@ -49,11 +49,8 @@ public final class InboundConnections {
     Caller last = open.remove(connection);
     if (last != null) {
       open.values()
-          .removeIf(
-              c ->
-                  c.broker == last.broker
-                      && c.fetches == last.fetches
-                      && c.sequence < last.sequence);
+          .removeIf(c ->
+              c.broker == last.broker && c.fetches == last.fetches && c.sequence < last.sequence);
     }
   }
 

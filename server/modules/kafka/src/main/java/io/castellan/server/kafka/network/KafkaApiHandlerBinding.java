@@ -52,23 +52,21 @@ public record KafkaApiHandlerBinding<Q extends Record, R extends Record>(
 
   /** Returns a binding that fails each request with an error unless a condition holds. */
   KafkaApiHandlerBinding<Q, R> guarded(BooleanSupplier allowed, ErrorCode error) {
-    return through(
-        (context, request, responder) -> {
-          if (allowed.getAsBoolean()) {
-            handler.handle(context, request, responder);
-          } else {
-            responder.sendError(error);
-          }
-        });
+    return through((context, request, responder) -> {
+      if (allowed.getAsBoolean()) {
+        handler.handle(context, request, responder);
+      } else {
+        responder.sendError(error);
+      }
+    });
   }
 
   /** Returns a binding that shows each request to an observer first. */
   KafkaApiHandlerBinding<Q, R> observed(BiConsumer<RequestContext, Record> observer) {
-    return through(
-        (context, request, responder) -> {
-          observer.accept(context, request);
-          handler.handle(context, request, responder);
-        });
+    return through((context, request, responder) -> {
+      observer.accept(context, request);
+      handler.handle(context, request, responder);
+    });
   }
 
   private KafkaApiHandlerBinding<Q, R> through(KafkaApiHandler<Q, R> wrapper) {

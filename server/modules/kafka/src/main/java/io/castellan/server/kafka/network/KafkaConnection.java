@@ -157,12 +157,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     this.socketMetrics = listenerContext.metrics().processor(identity().listenerName(), eventLoop);
     socketMetrics.opened.increment();
     socketMetrics.responseQueues.add(responses);
-    authenticator.onAuthenticated(
-        () ->
-            (authenticator.isReauthentication()
-                    ? socketMetrics.reauthenticated
-                    : socketMetrics.authenticated)
-                .increment());
+    authenticator.onAuthenticated(() ->
+        (authenticator.isReauthentication()
+                ? socketMetrics.reauthenticated
+                : socketMetrics.authenticated)
+            .increment());
     this.startupQueue = startupGate.isOpen() ? null : new BrokerStartupRequestQueue();
     backpressure.expectResponsesWhile(() -> startupQueue != null && !startupQueue.isEmpty());
   }
@@ -349,14 +348,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       closing = true;
       // In a new task, because the handlers that it removes are in the middle of this read.
       ctx.executor()
-          .execute(
-              () -> {
-                if (ctx.channel().isActive()) {
-                  channelInactive(ctx);
-                  backpressure.uninstall();
-                  upgrade.apply(ctx.channel());
-                }
-              });
+          .execute(() -> {
+            if (ctx.channel().isActive()) {
+              channelInactive(ctx);
+              backpressure.uninstall();
+              upgrade.apply(ctx.channel());
+            }
+          });
     }
   }
 
@@ -562,14 +560,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     if (!waitingForProduceMemory) {
       waitingForProduceMemory = true;
       pauseReading();
-      produceLimiter.whenAvailable(
-          () ->
-              ctx.executor()
-                  .execute(
-                      () -> {
-                        waitingForProduceMemory = false;
-                        resumeReading();
-                      }));
+      produceLimiter.whenAvailable(() ->
+          ctx.executor()
+              .execute(() -> {
+                waitingForProduceMemory = false;
+                resumeReading();
+              }));
     }
   }
 

@@ -170,9 +170,8 @@ final class KafkaResponseSender<R extends Record> implements KafkaRequestRespond
   }
 
   private void reject(RequestLimitExceededException reason) {
-    complete(
-        () ->
-            RequestRejector.reject(context, context.body, reason, codec, allocator, responseSlot));
+    complete(() ->
+        RequestRejector.reject(context, context.body, reason, codec, allocator, responseSlot));
   }
 
   @Override

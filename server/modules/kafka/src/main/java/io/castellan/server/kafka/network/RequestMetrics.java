@@ -279,11 +279,10 @@ public final class RequestMetrics {
             Stream.of(ErrorCode.NONE),
             sameApi.stream().flatMap(each -> each.errors.keySet().stream()))
         .distinct()
-        .map(
-            error ->
-                new Count(
-                    MetricLabels.of("request", name, "error", error.name()),
-                    () -> sameApi.stream().mapToLong(each -> each.count(error)).sum()))
+        .map(error ->
+            new Count(
+                MetricLabels.of("request", name, "error", error.name()),
+                () -> sameApi.stream().mapToLong(each -> each.count(error)).sum()))
         .filter(count -> count.value.getAsLong() > 0);
   }
 

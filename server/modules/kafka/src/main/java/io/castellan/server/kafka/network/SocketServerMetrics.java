@@ -108,13 +108,11 @@ public final class SocketServerMetrics {
   /** Returns the open connections by listener and client software, the largest count first. */
   public List<SoftwareCount> softwareCounts() {
     Map<Map.Entry<String, ClientSoftwareInfo>, Integer> sums = new HashMap<>();
-    connections.forEach(
-        (key, count) ->
-            sums.merge(Map.entry(key.processor.listener, key.software), count, Integer::sum));
+    connections.forEach((key, count) ->
+        sums.merge(Map.entry(key.processor.listener, key.software), count, Integer::sum));
     return sums.entrySet().stream()
-        .map(
-            sum ->
-                new SoftwareCount(sum.getKey().getKey(), sum.getKey().getValue(), sum.getValue()))
+        .map(sum ->
+            new SoftwareCount(sum.getKey().getKey(), sum.getKey().getValue(), sum.getValue()))
         .sorted(Comparator.comparingInt(SoftwareCount::connections).reversed())
         .toList();
   }

@@ -56,10 +56,9 @@ final class DamageChecker {
   private void onUnreadable(StorageException failure) {
     PartitionRole role = partition.role();
     if (role.isLeader() && role.isr().size() > 1) {
-      partition.runMaintenance(
-          log -> {
-            throw StorageException.corrupt(log.directory(), String.valueOf(failure.getMessage()));
-          });
+      partition.runMaintenance(log -> {
+        throw StorageException.corrupt(log.directory(), String.valueOf(failure.getMessage()));
+      });
     }
   }
 

@@ -92,19 +92,18 @@ public final class FollowerHandle {
     Runnable append =
         task(
             follower -> follower.onFetched(records, highWatermark, leaderLogStartOffset), callback);
-    run(
-        () -> {
-          // A new log start offset deletes segments and fsyncs the leader epochs.
-          if (partition.lane().canHandOver()
-              && (leaderLogStartOffset > partition.view().logStartOffset()
-                  || partition.recovery() != null
-                  || partition.compactionGuard().mayFlush(highWatermark)
-                  || partition.appendMayBlock(records))) {
-            partition.lane().handOver(append);
-          } else {
-            append.run();
-          }
-        });
+    run(() -> {
+      // A new log start offset deletes segments and fsyncs the leader epochs.
+      if (partition.lane().canHandOver()
+          && (leaderLogStartOffset > partition.view().logStartOffset()
+              || partition.recovery() != null
+              || partition.compactionGuard().mayFlush(highWatermark)
+              || partition.appendMayBlock(records))) {
+        partition.lane().handOver(append);
+      } else {
+        append.run();
+      }
+    });
   }
 
   /** Handles a Fetch response that has a diverging epoch instead of records. */
@@ -132,13 +131,12 @@ public final class FollowerHandle {
   public void onLogStart(long offset, Consumer<NextReplicaFetcherStep> callback) {
     partition
         .executor()
-        .executeOnLaneThread(
-            () -> {
-              if (replicator.isCurrent()) {
-                partition.runMaintenance(log -> replicator.onLogStart(offset));
-              }
-              callback.accept(new NextReplicaFetcherStep.BackOff());
-            });
+        .executeOnLaneThread(() -> {
+          if (replicator.isCurrent()) {
+            partition.runMaintenance(log -> replicator.onLogStart(offset));
+          }
+          callback.accept(new NextReplicaFetcherStep.BackOff());
+        });
   }
 
   /** Handles OFFSET_MOVED_TO_TIERED_STORAGE. */

@@ -66,17 +66,16 @@ final class LogDirCheckpointWriter {
    * @param onDiskFull run instead if the disk is full; null to keep retrying, which may take hours
    */
   void refresh(Runnable onWritten, @Nullable Runnable onDiskFull) {
-    lane.execute(
-        () -> {
-          pendingRequests.add(new RefreshRequest(onWritten, onDiskFull));
-          // All requests to rewrite the checkpoints that arrive during one write are served by the
-          // next write, so deleting a topic with a thousand partitions takes only one or two
-          // writes.
-          if (!refreshing) {
-            refreshing = true;
-            refreshNow();
-          }
-        });
+    lane.execute(() -> {
+      pendingRequests.add(new RefreshRequest(onWritten, onDiskFull));
+      // All requests to rewrite the checkpoints that arrive during one write are served by the
+      // next write, so deleting a topic with a thousand partitions takes only one or two
+      // writes.
+      if (!refreshing) {
+        refreshing = true;
+        refreshNow();
+      }
+    });
   }
 
   /**
@@ -92,22 +91,21 @@ final class LogDirCheckpointWriter {
   private void refreshNow() {
     List<RefreshRequest> requests = List.copyOf(pendingRequests);
     pendingRequests.clear();
-    collectOffsets(
-        logOffsets -> {
-          boolean written = writeHighWatermarks(logOffsets) && writeOffsets(logOffsets);
-          if (written) {
-            requests.forEach(request -> request.onWritten.run());
-          } else {
-            requests.forEach(request -> handleDiskFull(request));
-          }
-          if (pendingRequests.isEmpty()) {
-            refreshing = false;
-          } else if (written) {
-            refreshNow();
-          } else {
-            lane.schedule(RETRY_MS, () -> refreshNow());
-          }
-        });
+    collectOffsets(logOffsets -> {
+      boolean written = writeHighWatermarks(logOffsets) && writeOffsets(logOffsets);
+      if (written) {
+        requests.forEach(request -> request.onWritten.run());
+      } else {
+        requests.forEach(request -> handleDiskFull(request));
+      }
+      if (pendingRequests.isEmpty()) {
+        refreshing = false;
+      } else if (written) {
+        refreshNow();
+      } else {
+        lane.schedule(RETRY_MS, () -> refreshNow());
+      }
+    });
   }
 
   private void handleDiskFull(RefreshRequest request) {
@@ -123,23 +121,22 @@ final class LogDirCheckpointWriter {
    * meta.properties} file that was deleted externally. Thread-safe.
    */
   void writeHighWatermarks() {
-    lane.execute(
-        () -> {
-          if (EmbeddedModeFlag.isHostJvmExiting()) {
-            return;
-          }
-          write(() -> directory.restoreMeta(lane.clock().wallClockMs()));
-          if (directory.checkpoints().isFileMissing()) {
-            log.warn(
-                "An offset checkpoint file in a log directory was deleted while the broker was"
-                    + " running; writing it again directory={}",
-                directory.path());
-            writtenHighWatermarks = null;
-            writtenOffsets = null;
-            collectOffsets(this::writeOffsets);
-          }
-          collectOffsets(this::writeHighWatermarks);
-        });
+    lane.execute(() -> {
+      if (EmbeddedModeFlag.isHostJvmExiting()) {
+        return;
+      }
+      write(() -> directory.restoreMeta(lane.clock().wallClockMs()));
+      if (directory.checkpoints().isFileMissing()) {
+        log.warn(
+            "An offset checkpoint file in a log directory was deleted while the broker was"
+                + " running; writing it again directory={}",
+            directory.path());
+        writtenHighWatermarks = null;
+        writtenOffsets = null;
+        collectOffsets(this::writeOffsets);
+      }
+      collectOffsets(this::writeHighWatermarks);
+    });
   }
 
   /**
@@ -162,21 +159,19 @@ final class LogDirCheckpointWriter {
       writtenHighWatermarks = logOffsets;
       return true;
     }
-    return write(
-        () -> {
-          directory.checkpoints().writeHighWatermarks(logOffsets);
-          writtenHighWatermarks = logOffsets;
-        });
+    return write(() -> {
+      directory.checkpoints().writeHighWatermarks(logOffsets);
+      writtenHighWatermarks = logOffsets;
+    });
   }
 
   private boolean writeOffsets(List<LogCheckpointOffsets> logOffsets) {
     boolean current =
         logOffsets.equals(writtenOffsets)
-            || write(
-                () -> {
-                  directory.checkpoints().writeRecoveryPointsAndStartOffsets(logOffsets);
-                  writtenOffsets = logOffsets;
-                });
+            || write(() -> {
+              directory.checkpoints().writeRecoveryPointsAndStartOffsets(logOffsets);
+              writtenOffsets = logOffsets;
+            });
     return current && writeCleanerCheckpoint(logOffsets);
   }
 
@@ -223,19 +218,17 @@ final class LogDirCheckpointWriter {
       int index = owners.indexOf(owner);
       owner
           .lane()
-          .execute(
-              () -> {
-                List<LogCheckpointOffsets> laneOffsets = owner.checkpointOffsets();
-                lane.execute(
-                    () -> {
-                      offsetsByLane.set(index, laneOffsets);
-                      if (--remaining[0] == 0) {
-                        List<LogCheckpointOffsets> logOffsets = new ArrayList<>();
-                        offsetsByLane.forEach(logOffsets::addAll);
-                        onCollected.accept(logOffsets);
-                      }
-                    });
-              });
+          .execute(() -> {
+            List<LogCheckpointOffsets> laneOffsets = owner.checkpointOffsets();
+            lane.execute(() -> {
+              offsetsByLane.set(index, laneOffsets);
+              if (--remaining[0] == 0) {
+                List<LogCheckpointOffsets> logOffsets = new ArrayList<>();
+                offsetsByLane.forEach(logOffsets::addAll);
+                onCollected.accept(logOffsets);
+              }
+            });
+          });
     }
   }
 }

@@ -98,10 +98,8 @@ public final class LogDirectories implements AutoCloseable {
               .forEach(partition -> directories.registerLog(partition, directory));
           directory
               .futureLogDirectories()
-              .forEach(
-                  (partition, future) ->
-                      directories.futureLogs.put(
-                          partition, new FutureLogLocation(directory, future)));
+              .forEach((partition, future) ->
+                  directories.futureLogs.put(partition, new FutureLogLocation(directory, future)));
         } catch (StorageException e) {
           if (e.getCause() == null) {
             throw e;
@@ -402,15 +400,14 @@ public final class LogDirectories implements AutoCloseable {
     for (LogDirectory directory : online()) {
       writers
           .apply(directory)
-          .execute(
-              () -> {
-                if (!isOffline(directory)) {
-                  directory.clearDataLossFlag();
-                  if (isOffline(directory)) {
-                    directory.markPossibleDataLoss(); // It has failed meanwhile.
-                  }
-                }
-              });
+          .execute(() -> {
+            if (!isOffline(directory)) {
+              directory.clearDataLossFlag();
+              if (isOffline(directory)) {
+                directory.markPossibleDataLoss(); // It has failed meanwhile.
+              }
+            }
+          });
     }
     return wasSet;
   }

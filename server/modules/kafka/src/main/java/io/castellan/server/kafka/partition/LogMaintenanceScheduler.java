@@ -130,40 +130,39 @@ public final class LogMaintenanceScheduler {
       Lane checkpoints = storage.lanes().checkpoints();
       checkpoints.execute(() -> storage.diskSpace().watch(checkpoints));
     }
-    lane.execute(
-        () -> {
-          schedulePeriodic(
-              config.initialDelayMs(),
-              config.retentionCheckMs(),
-              () -> applyRetention(config.retentionCheckMs()));
-          if (config.retentionCheckMs() != Long.MAX_VALUE) {
-            schedulePeriodic(config.initialDelayMs(), FULL_DISK_CHECK_MS, this::freeFullDisks);
-          }
-          schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::shrinkIsrs);
-          schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::purgeDelayedFetches);
-          schedulePeriodic(config.flushCheckMs(), config.flushCheckMs(), this::flushDue);
-          schedulePeriodic(
-              config.producerExpirationCheckMs(),
-              config.producerExpirationCheckMs(),
-              this::expireProducers);
-          long intervalMs = config.highWatermarkCheckpointMs();
-          schedulePeriodic(
-              intervalMs,
-              intervalMs,
-              () -> forEachCheckpointWriter(LogDirCheckpointWriter::writeHighWatermarks));
-          schedulePeriodic(intervalMs, intervalMs, this::flushClosedSegments);
-          schedulePeriodic(intervalMs, intervalMs, this::writeRecoveryMarks);
-          schedulePeriodic(intervalMs, intervalMs, this::deleteFiles);
-          schedulePeriodic(FILE_CHECK_MS, FILE_CHECK_MS, () -> checkAppendedFiles(FILES_PER_CHECK));
-          schedulePeriodic(intervalMs, intervalMs, () -> checkAppendedFiles(Integer.MAX_VALUE));
-          for (StorageLane owner : responsiveLanes()) {
-            owner.lane().execute(() -> verifyNext(owner, owner.all().iterator()));
-          }
-          schedulePeriodic(
-              config.offsetCheckpointMs(),
-              config.offsetCheckpointMs(),
-              () -> forEachCheckpointWriter(LogDirCheckpointWriter::writeOffsets));
-        });
+    lane.execute(() -> {
+      schedulePeriodic(
+          config.initialDelayMs(),
+          config.retentionCheckMs(),
+          () -> applyRetention(config.retentionCheckMs()));
+      if (config.retentionCheckMs() != Long.MAX_VALUE) {
+        schedulePeriodic(config.initialDelayMs(), FULL_DISK_CHECK_MS, this::freeFullDisks);
+      }
+      schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::shrinkIsrs);
+      schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::purgeDelayedFetches);
+      schedulePeriodic(config.flushCheckMs(), config.flushCheckMs(), this::flushDue);
+      schedulePeriodic(
+          config.producerExpirationCheckMs(),
+          config.producerExpirationCheckMs(),
+          this::expireProducers);
+      long intervalMs = config.highWatermarkCheckpointMs();
+      schedulePeriodic(
+          intervalMs,
+          intervalMs,
+          () -> forEachCheckpointWriter(LogDirCheckpointWriter::writeHighWatermarks));
+      schedulePeriodic(intervalMs, intervalMs, this::flushClosedSegments);
+      schedulePeriodic(intervalMs, intervalMs, this::writeRecoveryMarks);
+      schedulePeriodic(intervalMs, intervalMs, this::deleteFiles);
+      schedulePeriodic(FILE_CHECK_MS, FILE_CHECK_MS, () -> checkAppendedFiles(FILES_PER_CHECK));
+      schedulePeriodic(intervalMs, intervalMs, () -> checkAppendedFiles(Integer.MAX_VALUE));
+      for (StorageLane owner : responsiveLanes()) {
+        owner.lane().execute(() -> verifyNext(owner, owner.all().iterator()));
+      }
+      schedulePeriodic(
+          config.offsetCheckpointMs(),
+          config.offsetCheckpointMs(),
+          () -> forEachCheckpointWriter(LogDirCheckpointWriter::writeOffsets));
+    });
   }
 
   private void schedulePeriodic(long initialDelayMs, long periodMs, Runnable work) {
@@ -206,14 +205,12 @@ public final class LogMaintenanceScheduler {
     for (StorageLane owner : responsiveLanes()) {
       owner
           .lane()
-          .executeOnLaneThread(
-              () -> {
-                long nowMs = owner.lane().clock().wallClockMs();
-                owner
-                    .all()
-                    .forEach(
-                        entry -> entry.partition().runMaintenance(log -> work.accept(log, nowMs)));
-              });
+          .executeOnLaneThread(() -> {
+            long nowMs = owner.lane().clock().wallClockMs();
+            owner
+                .all()
+                .forEach(entry -> entry.partition().runMaintenance(log -> work.accept(log, nowMs)));
+          });
     }
   }
 
@@ -234,25 +231,24 @@ public final class LogMaintenanceScheduler {
     // Restore externally deleted files in a separate step from retention. Restoring can fail on a
     // full disk, and that failure must not keep retention from freeing space.
     partition.runMaintenance(PartitionLog::checkOpenFiles);
-    partition.runMaintenance(
-        log -> {
-          if (partition.isConfigured()) {
-            log.applyRetention(partition.lane().clock().wallClockMs());
-            partition.dataLossHandler().restoreTopicId(log);
-          } else if (partition.countUnassignedCheck() == 2 + ASSIGNMENT_WAIT_MS / intervalMs) {
-            // The wait starts at check 1. Warn once, at the first check after it has ended.
-            partition
-                .logger()
-                .log(
-                    LOG,
-                    Level.WARN,
-                    Fault.LOG_UNASSIGNED.text(),
-                    partition.topicPartition(),
-                    "directory={} bytes={}",
-                    log.directory(),
-                    log.view().sizeInBytes());
-          }
-        });
+    partition.runMaintenance(log -> {
+      if (partition.isConfigured()) {
+        log.applyRetention(partition.lane().clock().wallClockMs());
+        partition.dataLossHandler().restoreTopicId(log);
+      } else if (partition.countUnassignedCheck() == 2 + ASSIGNMENT_WAIT_MS / intervalMs) {
+        // The wait starts at check 1. Warn once, at the first check after it has ended.
+        partition
+            .logger()
+            .log(
+                LOG,
+                Level.WARN,
+                Fault.LOG_UNASSIGNED.text(),
+                partition.topicPartition(),
+                "directory={} bytes={}",
+                log.directory(),
+                log.view().sizeInBytes());
+      }
+    });
   }
 
   /**
@@ -283,18 +279,17 @@ public final class LogMaintenanceScheduler {
     for (StorageLane owner : activeLanes()) {
       owner
           .lane()
-          .executeOnLaneThread(
-              () -> {
-                int remaining = maxFiles;
-                for (Partition partition : owner.activity().activePartitions()) {
-                  if (partition.log().hasUncheckedAppends()) {
-                    partition.runMaintenance(PartitionLog::checkAppendedFile);
-                    if (--remaining == 0) {
-                      return;
-                    }
-                  }
+          .executeOnLaneThread(() -> {
+            int remaining = maxFiles;
+            for (Partition partition : owner.activity().activePartitions()) {
+              if (partition.log().hasUncheckedAppends()) {
+                partition.runMaintenance(PartitionLog::checkAppendedFile);
+                if (--remaining == 0) {
+                  return;
                 }
-              });
+              }
+            }
+          });
     }
   }
 
@@ -331,30 +326,26 @@ public final class LogMaintenanceScheduler {
     }
     flushLanes
         .getOrDefault(entry.directory(), lane)
-        .execute(
-            () -> {
-              try {
-                pending.verifyNextChunk();
-                owner.lane().execute(() -> verify(owner, entry, next));
-              } catch (StorageException failure) {
-                LOG.warn(
-                    "Could not verify a log's CRCs in the background after an unclean shutdown; each unflushed batch will be verified when it is first read partition={}"
-                        + " reason={}",
-                    partition.topicPartition(),
-                    failure.getMessage());
-                partition.onReadFailure();
-                owner.lane().execute(next);
-                if (failure.isRetriable()) {
-                  owner
-                      .lane()
-                      .execute(
-                          () ->
-                              owner
-                                  .lane()
-                                  .schedule(VERIFY_RETRY_MS, () -> verify(owner, entry, () -> {})));
-                }
-              }
-            });
+        .execute(() -> {
+          try {
+            pending.verifyNextChunk();
+            owner.lane().execute(() -> verify(owner, entry, next));
+          } catch (StorageException failure) {
+            LOG.warn(
+                "Could not verify a log's CRCs in the background after an unclean shutdown; each unflushed batch will be verified when it is first read partition={}"
+                    + " reason={}",
+                partition.topicPartition(),
+                failure.getMessage());
+            partition.onReadFailure();
+            owner.lane().execute(next);
+            if (failure.isRetriable()) {
+              owner
+                  .lane()
+                  .execute(() ->
+                      owner.lane().schedule(VERIFY_RETRY_MS, () -> verify(owner, entry, () -> {})));
+            }
+          }
+        });
   }
 
   private void shrinkIsrs() {
@@ -368,11 +359,8 @@ public final class LogMaintenanceScheduler {
     for (StorageLane owner : responsiveLanes()) {
       owner
           .lane()
-          .execute(
-              () ->
-                  owner
-                      .all()
-                      .forEach(entry -> entry.partition().delayedFetches().purgeCompleted()));
+          .execute(() ->
+              owner.all().forEach(entry -> entry.partition().delayedFetches().purgeCompleted()));
     }
   }
 
@@ -403,13 +391,12 @@ public final class LogMaintenanceScheduler {
   private void flushClosedSegments(StorageLane owner) {
     Lane flushLane = flushLanes.getOrDefault(owner.directory(), lane);
     for (Partition partition : owner.activity().activePartitions()) {
-      partition.runMaintenance(
-          log -> {
-            SegmentFlushTask task = log.pendingFlush();
-            if (task != null) {
-              flushLane.execute(() -> flush(partition, log, task));
-            }
-          });
+      partition.runMaintenance(log -> {
+        SegmentFlushTask task = log.pendingFlush();
+        if (task != null) {
+          flushLane.execute(() -> flush(partition, log, task));
+        }
+      });
     }
   }
 
@@ -436,13 +423,12 @@ public final class LogMaintenanceScheduler {
       if (!owner.hosts(partition)) {
         continue;
       }
-      partition.runMaintenance(
-          log -> {
-            // Skip a closed log, which was deleted after this task was scheduled.
-            if (!log.isClosed() && log.maybeWriteRecoveryMark(RECOVERY_MARK_INTERVAL_BYTES)) {
-              marksWritten[0]++;
-            }
-          });
+      partition.runMaintenance(log -> {
+        // Skip a closed log, which was deleted after this task was scheduled.
+        if (!log.isClosed() && log.maybeWriteRecoveryMark(RECOVERY_MARK_INTERVAL_BYTES)) {
+          marksWritten[0]++;
+        }
+      });
       // A log may become idle only here, because its pending maintenance does not include a
       // recovery mark that is due.
       owner.activity().maybeMarkIdle(partition);
@@ -476,27 +462,25 @@ public final class LogMaintenanceScheduler {
     }
     partition
         .executor()
-        .execute(
-            () ->
-                partition.runMaintenance(
-                    log -> {
-                      if (log != sourceLog) {
-                        return;
-                      }
-                      log.onFlushed(task);
-                      // A closed log was deleted during the flush, so a failure to flush it can be
-                      // ignored.
-                      if (failure[0] != null && !log.isClosed()) {
-                        throw failure[0];
-                      }
-                      if (!task.isDone()) {
-                        // The flush did not finish because a segment file is missing. It may have
-                        // been deleted externally, so schedule a repair of the log.
-                        partition.scheduleRepair();
-                      } else if (LogCluster.isDense(partition.topicPartition().topic())) {
-                        // An AMQP shard is recovered from here, and never from a recovery mark.
-                        partition.storage().checkpointRecoveryPoints();
-                      }
-                    }));
+        .execute(() ->
+            partition.runMaintenance(log -> {
+              if (log != sourceLog) {
+                return;
+              }
+              log.onFlushed(task);
+              // A closed log was deleted during the flush, so a failure to flush it can be
+              // ignored.
+              if (failure[0] != null && !log.isClosed()) {
+                throw failure[0];
+              }
+              if (!task.isDone()) {
+                // The flush did not finish because a segment file is missing. It may have
+                // been deleted externally, so schedule a repair of the log.
+                partition.scheduleRepair();
+              } else if (LogCluster.isDense(partition.topicPartition().topic())) {
+                // An AMQP shard is recovered from here, and never from a recovery mark.
+                partition.storage().checkpointRecoveryPoints();
+              }
+            }));
   }
 }

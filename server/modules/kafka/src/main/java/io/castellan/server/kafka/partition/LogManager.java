@@ -174,13 +174,12 @@ public final class LogManager implements AutoCloseable {
     directories
         .offline()
         .forEach(path -> faults.add(new LocalFault(LocalFault.Kind.DISK_FAILED, path)));
-    storages.forEach(
-        (directory, storage) -> {
-          LocalFault.Kind kind = storage.fault();
-          if (kind != null && !directories.isOffline(directory)) {
-            faults.add(new LocalFault(kind, directory.path()));
-          }
-        });
+    storages.forEach((directory, storage) -> {
+      LocalFault.Kind kind = storage.fault();
+      if (kind != null && !directories.isOffline(directory)) {
+        faults.add(new LocalFault(kind, directory.path()));
+      }
+    });
     return faults;
   }
 
@@ -373,15 +372,14 @@ public final class LogManager implements AutoCloseable {
       closing.add(owner);
       owner
           .lane()
-          .execute(
-              () -> {
-                try {
-                  closeLogs(owner, offsetsByDirectory, closedLogs);
-                  closing.remove(owner);
-                } finally {
-                  pending.countDown();
-                }
-              });
+          .execute(() -> {
+            try {
+              closeLogs(owner, offsetsByDirectory, closedLogs);
+              closing.remove(owner);
+            } finally {
+              pending.countDown();
+            }
+          });
     }
     try {
       awaitWhileLogsClose(pending, closedLogs::get, CLOSE_TIMEOUT_SECONDS);

@@ -79,12 +79,11 @@ final class LostLogGuard {
 
   /** Notes the single replicas before any gets its role, since a new one may come first. */
   void onAssigned(Map<TopicPartition, AssignedReplica> assigned) {
-    assigned.forEach(
-        (partition, replica) -> {
-          if (replica.replicaCount() == 1 && directories.isLost(partition)) {
-            onlyCopies.add(partition);
-          }
-        });
+    assigned.forEach((partition, replica) -> {
+      if (replica.replicaCount() == 1 && directories.isLost(partition)) {
+        onlyCopies.add(partition);
+      }
+    });
   }
 
   /**
@@ -96,27 +95,26 @@ final class LostLogGuard {
     if (directory.state().isSettled()) {
       return;
     }
-    lane.execute(
-        () ->
-            lane.schedule(
-                SYNC_INTERVAL_MS,
-                () -> {
-                  // A disk that is mounted over the directory has a state of its own.
-                  if (directories.isOffline(directory) || !directory.isInPlace()) {
-                    return;
-                  }
-                  directory.state().lostLogs().stream()
-                      .filter(directories::isGivenUp)
-                      .forEach(directory.state()::giveUp);
-                  directory.state().sync();
-                  if (directory.state().takeGivenUp()) {
-                    log.warn(
-                        "The loss of logs was accepted, so their partitions start empty directory={}",
-                        directory.path());
-                    onAccepted.run();
-                  }
-                  watch(directory, lane, onAccepted);
-                }));
+    lane.execute(() ->
+        lane.schedule(
+            SYNC_INTERVAL_MS,
+            () -> {
+              // A disk that is mounted over the directory has a state of its own.
+              if (directories.isOffline(directory) || !directory.isInPlace()) {
+                return;
+              }
+              directory.state().lostLogs().stream()
+                  .filter(directories::isGivenUp)
+                  .forEach(directory.state()::giveUp);
+              directory.state().sync();
+              if (directory.state().takeGivenUp()) {
+                log.warn(
+                    "The loss of logs was accepted, so their partitions start empty directory={}",
+                    directory.path());
+                onAccepted.run();
+              }
+              watch(directory, lane, onAccepted);
+            }));
   }
 
   /**

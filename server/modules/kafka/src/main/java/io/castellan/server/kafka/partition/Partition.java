@@ -419,17 +419,16 @@ public final class Partition {
   boolean leadAfterRecovery() {
     LeaderAndIsrPartitionState state = requireNonNull(awaitedState);
     stopFollowing();
-    runMaintenance(
-        recovered -> {
-          if (dataLossHandler.prepareForRole(state)) {
-            if (dataLossHandler.isTailInDoubt()) {
-              inDoubt.onRecovered();
-            }
-            dataLossHandler.onTailVerified();
-            applyLeaderAndIsr(state, config);
-            registry.put(handle, state.topicId());
-          }
-        });
+    runMaintenance(recovered -> {
+      if (dataLossHandler.prepareForRole(state)) {
+        if (dataLossHandler.isTailInDoubt()) {
+          inDoubt.onRecovered();
+        }
+        dataLossHandler.onTailVerified();
+        applyLeaderAndIsr(state, config);
+        registry.put(handle, state.topicId());
+      }
+    });
     return recovery == null;
   }
 
@@ -483,11 +482,10 @@ public final class Partition {
           LeaderAndIsrPartitionState awaited = awaitedState;
           if (awaited != null && role.leaderEpoch() == state.leaderEpoch()) {
             runMaintenance(
-                change.andThen(
-                    changed -> {
-                      awaitedState = null;
-                      takeRole(awaited);
-                    }));
+                change.andThen(changed -> {
+                  awaitedState = null;
+                  takeRole(awaited);
+                }));
             if (awaitedState != null) {
               executor.schedule(RESUME_RETRY_MS, this::retryAwaitedState);
             }
@@ -973,13 +971,12 @@ public final class Partition {
     lane().assertOwner();
     if (!repairQueued) {
       repairQueued = true;
-      executor.executeOnLaneThread(
-          () -> {
-            // If the repair itself fails, no new repair is scheduled here; the next read or
-            // periodic check schedules one.
-            runMaintenance(PartitionLog::repair);
-            repairQueued = false;
-          });
+      executor.executeOnLaneThread(() -> {
+        // If the repair itself fails, no new repair is scheduled here; the next read or
+        // periodic check schedules one.
+        runMaintenance(PartitionLog::repair);
+        repairQueued = false;
+      });
     }
   }
 
@@ -993,11 +990,10 @@ public final class Partition {
 
   /** Handles a failed read by probing the disk and scheduling a repair. Thread-safe. */
   public void onReadFailure() {
-    executor.execute(
-        () -> {
-          storage().probeDisk(topicPartition);
-          scheduleRepair();
-        });
+    executor.execute(() -> {
+      storage().probeDisk(topicPartition);
+      scheduleRepair();
+    });
   }
 
   private void fail(List<PendingLogAppends.Entry> unwritten, String reason) {
@@ -1201,13 +1197,12 @@ public final class Partition {
    */
   void markOffline() {
     role = role.offline();
-    executor.execute(
-        () -> {
-          commitAppends();
-          if (isOffline()) {
-            cleanUpAfterOffline();
-          }
-        });
+    executor.execute(() -> {
+      commitAppends();
+      if (isOffline()) {
+        cleanUpAfterOffline();
+      }
+    });
   }
 
   /**

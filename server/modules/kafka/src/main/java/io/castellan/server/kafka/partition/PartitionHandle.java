@@ -219,9 +219,8 @@ public final class PartitionHandle implements FetchablePartition {
   public void roll() {
     partition
         .executor()
-        .executeOnLaneThread(
-            () ->
-                partition.runMaintenance(log -> log.roll(partition.lane().clock().wallClockMs())));
+        .executeOnLaneThread(() ->
+            partition.runMaintenance(log -> log.roll(partition.lane().clock().wallClockMs())));
   }
 
   /** Makes the next checkpoint of the log's directory write its file, changed or not. */
@@ -341,9 +340,8 @@ public final class PartitionHandle implements FetchablePartition {
       long beforeOffset, int timeoutMs, BiConsumer<ErrorCode, Long> callback) {
     partition
         .executor()
-        .executeOnLaneThread(
-            () ->
-                partition.delayedDeleteRecords().deleteRecords(beforeOffset, timeoutMs, callback));
+        .executeOnLaneThread(() ->
+            partition.delayedDeleteRecords().deleteRecords(beforeOffset, timeoutMs, callback));
   }
 
   /**
@@ -375,17 +373,15 @@ public final class PartitionHandle implements FetchablePartition {
     CompletableFuture<Boolean> ran = new CompletableFuture<>();
     partition
         .executor()
-        .executeOnLaneThread(
-            () -> {
-              if (role().isLeader() && role().leaderEpoch() == leaderEpoch) {
-                partition.runMaintenance(
-                    log -> {
-                      task.accept(log);
-                      ran.complete(true);
-                    });
-              }
-              ran.complete(false);
+        .executeOnLaneThread(() -> {
+          if (role().isLeader() && role().leaderEpoch() == leaderEpoch) {
+            partition.runMaintenance(log -> {
+              task.accept(log);
+              ran.complete(true);
             });
+          }
+          ran.complete(false);
+        });
     return ran;
   }
 

@@ -113,16 +113,15 @@ final class PartitionLogStartupLoader {
       for (Lane lane : threads.all()) {
         RecoveryProgress.Loader progress =
             directories.recovery().addLoader(directory.path(), threads.all().indexOf(lane));
-        lane.execute(
-            () -> {
-              try {
-                loadLogs(directory, remaining, progress);
-              } catch (Error e) {
-                failure = e;
-              } finally {
-                finished.release();
-              }
-            });
+        lane.execute(() -> {
+          try {
+            loadLogs(directory, remaining, progress);
+          } catch (Error e) {
+            failure = e;
+          } finally {
+            finished.release();
+          }
+        });
       }
     }
     groups.forEach(LaneGroup::start);
@@ -169,14 +168,13 @@ final class PartitionLogStartupLoader {
         refused.put(partition.topic(), reason);
       }
     }
-    refused.forEach(
-        (topic, reason) ->
-            log.error(
-                "Refusing to open a topic's logs; they are left unchanged and its replicas on this"
-                    + " broker are offline topic={} directory={} reason={}",
-                topic,
-                directory.path(),
-                reason));
+    refused.forEach((topic, reason) ->
+        log.error(
+            "Refusing to open a topic's logs; they are left unchanged and its replicas on this"
+                + " broker are offline topic={} directory={} reason={}",
+            topic,
+            directory.path(),
+            reason));
     return accepted;
   }
 

@@ -151,15 +151,14 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
     if (!partition.log().directory().equals(markedIntact)) {
       partition
           .executor()
-          .executeOnLaneThread(
-              () -> {
-                Path path = partition.log().directory();
-                if (!isIncomplete()
-                    && (caughtUp || partition.role().isLeader())
-                    && ReplicaFlag.INTACT.set(path, true)) {
-                  markedIntact = path;
-                }
-              });
+          .executeOnLaneThread(() -> {
+            Path path = partition.log().directory();
+            if (!isIncomplete()
+                && (caughtUp || partition.role().isLeader())
+                && ReplicaFlag.INTACT.set(path, true)) {
+              markedIntact = path;
+            }
+          });
     }
   }
 
@@ -172,15 +171,13 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   public void onRepaired() {
     partition
         .executor()
-        .executeOnLaneThread(
-            () ->
-                partition.runMaintenance(
-                    repaired -> {
-                      restoreTopicId(repaired);
-                      partition
-                          .storage()
-                          .refreshCheckpoints(partition.topicPartition(), () -> {}, () -> {});
-                    }));
+        .executeOnLaneThread(() ->
+            partition.runMaintenance(repaired -> {
+              restoreTopicId(repaired);
+              partition
+                  .storage()
+                  .refreshCheckpoints(partition.topicPartition(), () -> {}, () -> {});
+            }));
   }
 
   /** Rewrites {@code partition.metadata} if it has been deleted externally. */

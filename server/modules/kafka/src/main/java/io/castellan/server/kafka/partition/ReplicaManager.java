@@ -200,10 +200,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     }
     // The last in-sync replica carries on from its shorter log, which takes a new leader epoch.
     loader.loadedLogs().stream()
-        .filter(
-            entry ->
-                entry.partitionLog().logEndOffset()
-                    < entry.partitionLog().checkpointedHighWatermark())
+        .filter(entry ->
+            entry.partitionLog().logEndOffset() < entry.partitionLog().checkpointedHighWatermark())
         .map(PartitionLogStartupLoader.LoadedLog::directory)
         .distinct()
         .forEach(directories::suspect);
@@ -253,14 +251,13 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   void reportToController() {
     if (reportScheduled.compareAndSet(false, true)) {
       Lane lane = logManager.timerLane();
-      lane.execute(
-          () ->
-              lane.schedule(
-                  REPORT_DELAY_MS,
-                  () -> {
-                    reportScheduled.set(false);
-                    requestLeaderAndIsr.run();
-                  }));
+      lane.execute(() ->
+          lane.schedule(
+              REPORT_DELAY_MS,
+              () -> {
+                reportScheduled.set(false);
+                requestLeaderAndIsr.run();
+              }));
     }
   }
 
@@ -323,12 +320,11 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     stateChanges.onSubmitted();
     placement
         .executor()
-        .executeOnLaneThread(
-            () -> {
-              change.accept(placement.owner());
-              stateChanges.onApplied();
-              logManager.assigner().release(topicPartition, placement);
-            });
+        .executeOnLaneThread(() -> {
+          change.accept(placement.owner());
+          stateChanges.onApplied();
+          logManager.assigner().release(topicPartition, placement);
+        });
   }
 
   /**

@@ -82,13 +82,12 @@ public final class StalledDiskGuard implements ReplicaStateChangeApplier {
   private CompletionStage<ErrorCode> track(
       PendingChange change, CompletionStage<ErrorCode> applied) {
     pending.add(change);
-    applied.thenAccept(
-        error -> {
-          pending.remove(change);
-          if (!change.result.complete(error)) {
-            replicaManager.reportToController();
-          }
-        });
+    applied.thenAccept(error -> {
+      pending.remove(change);
+      if (!change.result.complete(error)) {
+        replicaManager.reportToController();
+      }
+    });
     return change.result;
   }
 

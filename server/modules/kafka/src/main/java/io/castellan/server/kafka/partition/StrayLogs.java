@@ -53,19 +53,16 @@ public final class StrayLogs {
       LogDirectories directories) {
     Map<Uuid, List<StrayLog>> byTopic =
         strays.stream().collect(Collectors.groupingBy(StrayLog::topicId));
-    assigned.forEach(
-        (partition, replica) -> {
-          List<StrayLog> own =
-              byTopic.getOrDefault(replica.topicId(), List.of()).stream()
-                  .filter(stray -> stray.partition() == partition.partition())
-                  .toList();
-          // An old stray log must not stand in for a newer log whose disk is missing.
-          if (own.size() == 1
-              && !directories.isLost(partition)
-              && directories.offline().isEmpty()) {
-            restore(own.get(0), partition, directories);
-          }
-        });
+    assigned.forEach((partition, replica) -> {
+      List<StrayLog> own =
+          byTopic.getOrDefault(replica.topicId(), List.of()).stream()
+              .filter(stray -> stray.partition() == partition.partition())
+              .toList();
+      // An old stray log must not stand in for a newer log whose disk is missing.
+      if (own.size() == 1 && !directories.isLost(partition) && directories.offline().isEmpty()) {
+        restore(own.get(0), partition, directories);
+      }
+    });
   }
 
   private static void restore(

@@ -217,14 +217,13 @@ public final class ClientQuotaManager {
   /** Passes the current usage of every tracked entity to the visitor. */
   public void forEachUsage(UsageVisitor visitor) {
     long nowMs = clock.monotonicMs();
-    sensors.forEach(
-        (sensorKey, sensor) ->
-            visitor.accept(
-                sensorKey.quotaType,
-                sensorKey.entity,
-                sensor.perSecond(nowMs),
-                sensor.tokens(nowMs),
-                sensor.lastThrottleMs()));
+    sensors.forEach((sensorKey, sensor) ->
+        visitor.accept(
+            sensorKey.quotaType,
+            sensorKey.entity,
+            sensor.perSecond(nowMs),
+            sensor.tokens(nowMs),
+            sensor.lastThrottleMs()));
   }
 
   /**
@@ -276,12 +275,11 @@ public final class ClientQuotaManager {
   }
 
   private void removeSensorsIf(BiPredicate<SensorKey, QuotaSensor> obsolete) {
-    sensors.forEach(
-        (sensorKey, sensor) -> {
-          if (obsolete.test(sensorKey, sensor) && sensors.remove(sensorKey, sensor)) {
-            bytes.addAndGet(-sensorKey.bytes());
-          }
-        });
+    sensors.forEach((sensorKey, sensor) -> {
+      if (obsolete.test(sensorKey, sensor) && sensors.remove(sensorKey, sensor)) {
+        bytes.addAndGet(-sensorKey.bytes());
+      }
+    });
   }
 
   private QuotaSensor newSensor(ClientQuotaType quotaType, double limit, long nowMs) {

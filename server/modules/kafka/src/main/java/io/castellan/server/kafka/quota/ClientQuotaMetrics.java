@@ -79,12 +79,11 @@ public final class ClientQuotaMetrics {
     return registry.forEach(
         () -> {
           List<Usage> usages = new ArrayList<>();
-          quotas.forEachUsage(
-              (usedType, entity, perSecond, tokens, throttleMs) -> {
-                if (usedType == quotaType) {
-                  usages.add(new Usage(entity, perSecond, tokens, (double) throttleMs));
-                }
-              });
+          quotas.forEachUsage((usedType, entity, perSecond, tokens, throttleMs) -> {
+            if (usedType == quotaType) {
+              usages.add(new Usage(entity, perSecond, tokens, (double) throttleMs));
+            }
+          });
           return usages;
         },
         usage ->

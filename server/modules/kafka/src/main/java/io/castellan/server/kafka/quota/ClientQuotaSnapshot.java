@@ -35,43 +35,40 @@ public final class ClientQuotaSnapshot {
 
   private ClientQuotaSnapshot(Map<QuotaEntity, Map<ClientQuotaType, Double>> limits) {
     this.limits = limits;
-    limits.forEach(
-        (entity, quotas) -> {
-          configuredTypes.addAll(quotas.keySet());
-          Double connections = quotas.get(ClientQuotaType.CONNECTION_CREATION_RATE);
-          if (connections != null) {
-            byAddress.put(canonicalAddress(entity.address()), connections);
-          }
-        });
+    limits.forEach((entity, quotas) -> {
+      configuredTypes.addAll(quotas.keySet());
+      Double connections = quotas.get(ClientQuotaType.CONNECTION_CREATION_RATE);
+      if (connections != null) {
+        byAddress.put(canonicalAddress(entity.address()), connections);
+      }
+    });
   }
 
   /** Extracts the quotas from entity configs. */
   public static ClientQuotaSnapshot of(Map<QuotaEntity, Map<String, String>> configs) {
     Map<QuotaEntity, Map<ClientQuotaType, Double>> limits = new HashMap<>();
-    configs.forEach(
-        (entity, config) -> {
-          Map<ClientQuotaType, Double> found = parse(entity, config);
-          if (!found.isEmpty()) {
-            limits.put(entity, found);
-          }
-        });
+    configs.forEach((entity, config) -> {
+      Map<ClientQuotaType, Double> found = parse(entity, config);
+      if (!found.isEmpty()) {
+        limits.put(entity, found);
+      }
+    });
     return limits.isEmpty() ? NONE : new ClientQuotaSnapshot(Map.copyOf(limits));
   }
 
   private static Map<ClientQuotaType, Double> parse(
       QuotaEntity entity, Map<String, String> config) {
     Map<ClientQuotaType, Double> found = new EnumMap<>(ClientQuotaType.class);
-    config.forEach(
-        (name, text) -> {
-          ClientQuotaType quotaType = ClientQuotaType.fromConfigKey(name);
-          if (quotaType != null && quotaType.isIpQuota() == (entity.address() != null)) {
-            try {
-              found.put(quotaType, Double.valueOf(text.strip()));
-            } catch (NumberFormatException invalid) {
-              // Ignore a value that is not a number.
-            }
-          }
-        });
+    config.forEach((name, text) -> {
+      ClientQuotaType quotaType = ClientQuotaType.fromConfigKey(name);
+      if (quotaType != null && quotaType.isIpQuota() == (entity.address() != null)) {
+        try {
+          found.put(quotaType, Double.valueOf(text.strip()));
+        } catch (NumberFormatException invalid) {
+          // Ignore a value that is not a number.
+        }
+      }
+    });
     return found;
   }
 

@@ -32,11 +32,10 @@ final class TokenBucket {
 
   /** Takes tokens, even if that overdraws the bucket. */
   void take(double tokens, double perSecond, long nowMs) {
-    state.updateAndGet(
-        before -> {
-          State current = before.refilled(perSecond, burstSeconds * perSecond, nowMs);
-          return new State(current.tokens - tokens, current.lastRefillMs);
-        });
+    state.updateAndGet(before -> {
+      State current = before.refilled(perSecond, burstSeconds * perSecond, nowMs);
+      return new State(current.tokens - tokens, current.lastRefillMs);
+    });
   }
 
   /** Returns the token count, which is negative if the bucket is overdrawn. */

@@ -135,13 +135,11 @@ public final class KafkaRaftClient implements RaftClient {
   }
 
   private void handle(RaftRequest request, Consumer<RaftResponse> responder) {
-    lane.executeOnLaneThread(
-        () -> {
-          if (!run(() -> node.handle(request, responder, nowMs()))) {
-            responder.accept(
-                RaftResponse.of(ErrorCode.BROKER_NOT_AVAILABLE, RaftResponse.Flag.EMPTY));
-          }
-        });
+    lane.executeOnLaneThread(() -> {
+      if (!run(() -> node.handle(request, responder, nowMs()))) {
+        responder.accept(RaftResponse.of(ErrorCode.BROKER_NOT_AVAILABLE, RaftResponse.Flag.EMPTY));
+      }
+    });
   }
 
   @Override
@@ -157,14 +155,13 @@ public final class KafkaRaftClient implements RaftClient {
 
   @Override
   public void start(RaftListener newListener) {
-    lane.executeOnLaneThread(
-        () -> {
-          listener = newListener;
-          node.dropCommittedIf(newListener::mayDrop);
-          delivery = new CommitNotifier(config, node, log, newListener, snapshotter);
-          running = !closed.isDone();
-          run(() -> node.start(nowMs()));
-        });
+    lane.executeOnLaneThread(() -> {
+      listener = newListener;
+      node.dropCommittedIf(newListener::mayDrop);
+      delivery = new CommitNotifier(config, node, log, newListener, snapshotter);
+      running = !closed.isDone();
+      run(() -> node.start(nowMs()));
+    });
   }
 
   @Override
@@ -256,15 +253,14 @@ public final class KafkaRaftClient implements RaftClient {
 
   @Override
   public CompletableFuture<Void> shutdown() {
-    lane.executeOnLaneThread(
-        () -> {
-          if (!running) {
-            close();
-          } else if (closeMs == RaftNode.NEVER) {
-            closeMs = nowMs() + config.quorum().electionTimeoutMs();
-            run(() -> node.stop(nowMs()));
-          }
-        });
+    lane.executeOnLaneThread(() -> {
+      if (!running) {
+        close();
+      } else if (closeMs == RaftNode.NEVER) {
+        closeMs = nowMs() + config.quorum().electionTimeoutMs();
+        run(() -> node.stop(nowMs()));
+      }
+    });
     return closed;
   }
 
@@ -414,13 +410,12 @@ public final class KafkaRaftClient implements RaftClient {
                     + "). Run the leader's release of Kafka on this node")
             : cause;
     // Queued, because the failure may have come from inside a call of the listener's.
-    lane.executeOnLaneThread(
-        () -> {
-          report(reported);
-          if (closeMs != RaftNode.NEVER) {
-            close();
-          }
-        });
+    lane.executeOnLaneThread(() -> {
+      report(reported);
+      if (closeMs != RaftNode.NEVER) {
+        close();
+      }
+    });
   }
 
   private void report(RuntimeException cause) {

@@ -78,26 +78,24 @@ final class RaftConnections implements RaftNetwork {
     connection
         .send(call)
         .exceptionally(failure -> toResponse(call.api(), failure.getCause()))
-        .thenAccept(
-            response ->
-                lane.execute(
-                    () -> {
-                      if (isNew && request instanceof RaftRequest.Versions) {
-                        // The address came from an admin client, and may never become a voter's.
-                        close(connections.remove(route));
-                      } else {
-                        report(address, request, response);
-                      }
-                      if (request instanceof RaftRequest.Fetch
-                          && response.error() != ErrorCode.NETWORK_EXCEPTION
-                          && !response.isOk()
-                          && !response.leader().hasLeader()) {
-                        // A bootstrap name may resolve to several addresses, including this node's
-                        // or that of a controller that is cut off.
-                        connection.tryNextAddress();
-                      }
-                      callback.accept(response, nowMs.getAsLong());
-                    }));
+        .thenAccept(response ->
+            lane.execute(() -> {
+              if (isNew && request instanceof RaftRequest.Versions) {
+                // The address came from an admin client, and may never become a voter's.
+                close(connections.remove(route));
+              } else {
+                report(address, request, response);
+              }
+              if (request instanceof RaftRequest.Fetch
+                  && response.error() != ErrorCode.NETWORK_EXCEPTION
+                  && !response.isOk()
+                  && !response.leader().hasLeader()) {
+                // A bootstrap name may resolve to several addresses, including this node's
+                // or that of a controller that is cut off.
+                connection.tryNextAddress();
+              }
+              callback.accept(response, nowMs.getAsLong());
+            }));
   }
 
   /** Returns the counts of all connections. Callable from any thread. */

@@ -307,10 +307,8 @@ final class RequestEncoder {
                     ErrorCode.NONE,
                     r.supportedFeatures().stream()
                         .filter(feature -> feature.name().equals("kraft.version"))
-                        .map(
-                            feature ->
-                                new RaftResponse.Versions(
-                                    feature.minVersion(), feature.maxVersion()))
+                        .map(feature ->
+                            new RaftResponse.Versions(feature.minVersion(), feature.maxVersion()))
                         .findFirst()
                         .orElse(new RaftResponse.Versions(0, 0))));
   }

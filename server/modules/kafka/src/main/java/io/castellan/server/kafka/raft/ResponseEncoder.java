@@ -167,16 +167,14 @@ final class ResponseEncoder {
             replicas(quorum.observers(), hasDirectories));
     List<DescribeQuorum.Response.Node> nodes =
         quorum.voterSet().voters().stream()
-            .map(
-                voter ->
-                    new DescribeQuorum.Response.Node(
-                        voter.id(),
-                        voter.endpoints().entrySet().stream()
-                            .map(
-                                e ->
-                                    new DescribeQuorum.Response.Listener(
-                                        e.getKey(), e.getValue().host(), e.getValue().port()))
-                            .toList()))
+            .map(voter ->
+                new DescribeQuorum.Response.Node(
+                    voter.id(),
+                    voter.endpoints().entrySet().stream()
+                        .map(e ->
+                            new DescribeQuorum.Response.Listener(
+                                e.getKey(), e.getValue().host(), e.getValue().port()))
+                        .toList()))
             .toList();
     return new DescribeQuorum.Response(
         topError(r),
@@ -189,14 +187,13 @@ final class ResponseEncoder {
       List<RaftResponse.Progress> replicas, boolean hasDirectories) {
     long nowMs = System.currentTimeMillis();
     return replicas.stream()
-        .map(
-            replica ->
-                new DescribeQuorum.Response.ReplicaState(
-                    replica.key().id(),
-                    hasDirectories ? replica.key().directoryId() : Uuid.ZERO,
-                    replica.endOffset(),
-                    replica.fetchAgeMs() < 0 ? -1 : nowMs - replica.fetchAgeMs(),
-                    replica.caughtUpAgeMs() < 0 ? -1 : nowMs - replica.caughtUpAgeMs()))
+        .map(replica ->
+            new DescribeQuorum.Response.ReplicaState(
+                replica.key().id(),
+                hasDirectories ? replica.key().directoryId() : Uuid.ZERO,
+                replica.endOffset(),
+                replica.fetchAgeMs() < 0 ? -1 : nowMs - replica.fetchAgeMs(),
+                replica.caughtUpAgeMs() < 0 ? -1 : nowMs - replica.caughtUpAgeMs()))
         .toList();
   }
 

@@ -37,10 +37,9 @@ final class Snapshotter {
             1,
             clock,
             (lane, cause) ->
-                owner.execute(
-                    () -> {
-                      throw new IllegalStateException("Cannot write a metadata snapshot", cause);
-                    }));
+                owner.execute(() -> {
+                  throw new IllegalStateException("Cannot write a metadata snapshot", cause);
+                }));
     writer.startOnDemand();
     restart();
   }
@@ -75,17 +74,15 @@ final class Snapshotter {
         new SnapshotFile.Header(lastTimestampMs, membership.kraftVersion(), membership.voters());
     writing = true;
     restart();
-    writer.execute(
-        () -> {
-          boolean written = write(end, header, values);
-          owner.execute(
-              () -> {
-                writing = false;
-                if (written) {
-                  log.addSnapshot(end);
-                }
-              });
-        });
+    writer.execute(() -> {
+      boolean written = write(end, header, values);
+      owner.execute(() -> {
+        writing = false;
+        if (written) {
+          log.addSnapshot(end);
+        }
+      });
+    });
   }
 
   private boolean write(OffsetAndEpoch end, SnapshotFile.Header header, Iterable<byte[]> values) {

@@ -49,10 +49,9 @@ public final class KafkaAclSnapshot {
     KafkaAclSnapshot snapshot = of(aclsByPattern);
     aclsByPattern
         .values()
-        .forEach(
-            entries ->
-                entries.forEach(
-                    entry -> snapshot.ranges.computeIfAbsent(entry.host(), AddressRange::parse)));
+        .forEach(entries ->
+            entries.forEach(
+                entry -> snapshot.ranges.computeIfAbsent(entry.host(), AddressRange::parse)));
     return snapshot;
   }
 
@@ -136,20 +135,19 @@ public final class KafkaAclSnapshot {
       String principal, String host, KafkaAclOperation operation, ResourceType type) {
     Set<ResourcePattern> denied = new HashSet<>();
     Set<ResourcePattern> allowed = new HashSet<>();
-    acls.forEach(
-        (pattern, entries) -> {
-          if (pattern.type() == type) {
-            for (KafkaAclEntry entry : entries) {
-              if (entry.appliesTo(principal, host, ranges)) {
-                if (entry.allows() && entry.operation().allowImplies(operation)) {
-                  allowed.add(pattern);
-                } else if (!entry.allows() && entry.operation().denyImplies(operation)) {
-                  denied.add(pattern);
-                }
-              }
+    acls.forEach((pattern, entries) -> {
+      if (pattern.type() == type) {
+        for (KafkaAclEntry entry : entries) {
+          if (entry.appliesTo(principal, host, ranges)) {
+            if (entry.allows() && entry.operation().allowImplies(operation)) {
+              allowed.add(pattern);
+            } else if (!entry.allows() && entry.operation().denyImplies(operation)) {
+              denied.add(pattern);
             }
           }
-        });
+        }
+      }
+    });
     return allowed.stream()
         .anyMatch(allow -> denied.stream().noneMatch(deny -> overrides(deny, allow)));
   }
@@ -160,11 +158,10 @@ public final class KafkaAclSnapshot {
     return acls
         .getOrDefault(new ResourcePattern(type, ResourcePattern.WILDCARD, false), Set.of())
         .stream()
-        .anyMatch(
-            entry ->
-                !entry.allows()
-                    && entry.appliesTo(principal, host, ranges)
-                    && entry.operation().denyImplies(operation));
+        .anyMatch(entry ->
+            !entry.allows()
+                && entry.appliesTo(principal, host, ranges)
+                && entry.operation().denyImplies(operation));
   }
 
   private static boolean overrides(ResourcePattern denied, ResourcePattern allowed) {

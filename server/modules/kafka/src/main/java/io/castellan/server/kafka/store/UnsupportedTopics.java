@@ -61,12 +61,11 @@ public final class UnsupportedTopics {
   public CompletableFuture<Void> load(ConfigStore configs, Predicate<String> hasTraces) {
     return configs
         .readTopicConfigs(this::onRead, this::onUnreadable)
-        .thenAccept(
-            topics -> {
-              if (tieringOff != null && !topics.contains(METADATA_TOPIC)) {
-                enabledAtStartup.stream().filter(hasTraces.negate()).forEach(this::serveAsLocal);
-              }
-            });
+        .thenAccept(topics -> {
+          if (tieringOff != null && !topics.contains(METADATA_TOPIC)) {
+            enabledAtStartup.stream().filter(hasTraces.negate()).forEach(this::serveAsLocal);
+          }
+        });
   }
 
   private void onRead(String topic, Map<String, String> config) {
@@ -137,9 +136,8 @@ public final class UnsupportedTopics {
     unreadable
         .keySet()
         .removeIf(topic -> before.topic(topic) != null && after.topic(topic) == null);
-    neverTiered.removeIf(
-        topic ->
-            enablesTiering(before.topicConfig(topic)) && !enablesTiering(after.topicConfig(topic)));
+    neverTiered.removeIf(topic ->
+        enablesTiering(before.topicConfig(topic)) && !enablesTiering(after.topicConfig(topic)));
     if (after.topic(METADATA_TOPIC) != null) {
       for (String topic : List.copyOf(neverTiered)) {
         neverTiered.remove(topic);

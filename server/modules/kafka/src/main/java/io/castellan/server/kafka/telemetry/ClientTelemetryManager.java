@@ -122,19 +122,18 @@ public final class ClientTelemetryManager {
    */
   public void update(Map<ConfigEntity, Map<String, String>> configs) {
     List<ClientMetricsSubscription> subscriptions = new ArrayList<>();
-    configs.forEach(
-        (entity, config) -> {
-          if (entity.type() == ConfigEntity.Type.CLIENT_METRICS) {
-            try {
-              subscriptions.add(ClientMetricsSubscription.of(config));
-            } catch (ClientMetricsSubscription.InvalidSubscriptionException | ConfigException e) {
-              log.error(
-                  "Ignoring an invalid client metrics subscription entity={} reason={}",
-                  entity,
-                  e.getMessage());
-            }
-          }
-        });
+    configs.forEach((entity, config) -> {
+      if (entity.type() == ConfigEntity.Type.CLIENT_METRICS) {
+        try {
+          subscriptions.add(ClientMetricsSubscription.of(config));
+        } catch (ClientMetricsSubscription.InvalidSubscriptionException | ConfigException e) {
+          log.error(
+              "Ignoring an invalid client metrics subscription entity={} reason={}",
+              entity,
+              e.getMessage());
+        }
+      }
+    });
     subscriptionSet = new SubscriptionSet(subscriptionSet.version + 1, subscriptions);
   }
 
@@ -364,12 +363,11 @@ public final class ClientTelemetryManager {
   }
 
   private void removeExpired(long nowMs) {
-    clients.forEach(
-        (id, client) -> {
-          if (client.isExpired(nowMs)) {
-            removeClient(id);
-          }
-        });
+    clients.forEach((id, client) -> {
+      if (client.isExpired(nowMs)) {
+        removeClient(id);
+      }
+    });
   }
 
   private void removeClient(Uuid id) {
@@ -410,10 +408,9 @@ public final class ClientTelemetryManager {
                   // series that are no longer subscribed.
                   client, prefixes);
             }
-            client.samples.forEach(
-                (series, sample) ->
-                    visitor.accept(
-                        id, series.name(), series.labels(), sample.isCounter(), sample.value()));
+            client.samples.forEach((series, sample) ->
+                visitor.accept(
+                    id, series.name(), series.labels(), sample.isCounter(), sample.value()));
             return client;
           });
     }

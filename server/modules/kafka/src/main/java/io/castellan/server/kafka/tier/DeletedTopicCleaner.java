@@ -70,12 +70,11 @@ final class DeletedTopicCleaner {
       return;
     }
     long nowMs = context.clock.monotonicMs();
-    deleted.forEach(
-        (partition, schedule) -> {
-          if (nowMs >= schedule.firstMs && !exists(partition, current)) {
-            start(partition, nowMs);
-          }
-        });
+    deleted.forEach((partition, schedule) -> {
+      if (nowMs >= schedule.firstMs && !exists(partition, current)) {
+        start(partition, nowMs);
+      }
+    });
     Set<RemotePartition> missing =
         led.stream().filter(partition -> !exists(partition, current)).collect(Collectors.toSet());
     missingSinceMs.keySet().stream()

@@ -214,12 +214,10 @@ final class LogResumer {
         .max(
             Comparator.comparingInt(RemoteSegment::lastEpoch)
                 .thenComparingLong(RemoteSegment::endOffset))
-        .filter(
-            last ->
-                last.endOffset() >= end
-                    && last.lastEpoch()
-                        >= LeaderEpochFileCache.epochForOffset(
-                            lineage.view().leaderEpochs(), end - 1))
+        .filter(last ->
+            last.endOffset() >= end
+                && last.lastEpoch()
+                    >= LeaderEpochFileCache.epochForOffset(lineage.view().leaderEpochs(), end - 1))
         .orElse(null);
   }
 

@@ -93,17 +93,16 @@ final class PendingReads {
   /** Returns a read that never completes if the quota or the pool admits none now. */
   private Read start(Key key, LogView view, int maxBytes) {
     new ArrayList<>(reads.entrySet())
-        .forEach(
-            entry -> {
-              Read earlier = entry.getValue();
-              boolean isPassed =
-                  earlier.batches != null
-                      && key.offset > entry.getKey().offset
-                      && key.offset <= earlier.batches.nextOffset();
-              if (earlier.taken && (isPassed || reads.size() >= MAX_READS)) {
-                remove(entry.getKey(), earlier);
-              }
-            });
+        .forEach(entry -> {
+          Read earlier = entry.getValue();
+          boolean isPassed =
+              earlier.batches != null
+                  && key.offset > entry.getKey().offset
+                  && key.offset <= earlier.batches.nextOffset();
+          if (earlier.taken && (isPassed || reads.size() >= MAX_READS)) {
+            remove(entry.getKey(), earlier);
+          }
+        });
     Read read = new Read();
     if (reads.size() < MAX_READS
         && !context.fetchQuota.isExceeded()

@@ -194,13 +194,12 @@ record RemoteReader(TierContext context, RemotePartition partition, LogView view
             .in(RemoteSegment.State.COPY_FINISHED)
             .filter(candidate -> candidate.endOffset() == offset)
             .max(Comparator.comparingInt(RemoteSegment::lastEpoch))
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "No remote segment has the offset "
-                            + offset
-                            + " in leader epoch "
-                            + leaderEpoch));
+            .orElseThrow(() ->
+                new IOException(
+                    "No remote segment has the offset "
+                        + offset
+                        + " in leader epoch "
+                        + leaderEpoch));
     return new LogPrefix(offset + 1, List.of(), producerSnapshot(last));
   }
 

@@ -151,11 +151,10 @@ final class SegmentCleaner implements LeaderTask.Work {
         last != null && !last.isWhole() && lineage.firstPendingOffset() == activeOffset;
     if (diverges
         || lineage.segments().all().stream()
-            .anyMatch(
-                segment ->
-                    segment.state() == RemoteSegment.State.COPY_STARTED
-                        && segment.endOffset() >= activeOffset
-                        && segment.endOffset() < view.logEndOffset())) {
+            .anyMatch(segment ->
+                segment.state() == RemoteSegment.State.COPY_STARTED
+                    && segment.endOffset() >= activeOffset
+                    && segment.endOffset() < view.logEndOffset())) {
       context.await(
           partition
               .handle()

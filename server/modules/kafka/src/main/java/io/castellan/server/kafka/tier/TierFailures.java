@@ -83,10 +83,8 @@ final class TierFailures {
     long nowMs = clock.monotonicMs();
     current
         .entrySet()
-        .removeIf(
-            entry ->
-                entry.getKey().action == Action.READ
-                    && nowMs - entry.getValue().timeMs > READ_TTL_MS);
+        .removeIf(entry ->
+            entry.getKey().action == Action.READ && nowMs - entry.getValue().timeMs > READ_TTL_MS);
     return current.values().stream()
         .max(Comparator.comparingLong(Problem::timeMs))
         .map(Problem::text)

@@ -193,10 +193,9 @@ final class TieredPartition implements RemoteLog {
   public CompletableFuture<LogPrefix> prefixThrough(long offset, int leaderEpoch) {
     context.metrics.add(id.topic(), RemoteMetrics.Meter.RESTORE_REQUESTS, 1);
     return submit(handle.view(), reader -> reader.prefixThrough(offset, leaderEpoch))
-        .whenComplete(
-            (prefix, failure) ->
-                context.metrics.add(
-                    id.topic(), RemoteMetrics.Meter.RESTORE_ERRORS, failure == null ? 0 : 1));
+        .whenComplete((prefix, failure) ->
+            context.metrics.add(
+                id.topic(), RemoteMetrics.Meter.RESTORE_ERRORS, failure == null ? 0 : 1));
   }
 
   private <T> CompletableFuture<T> submit(LogView view, Lookup<T> lookup) {

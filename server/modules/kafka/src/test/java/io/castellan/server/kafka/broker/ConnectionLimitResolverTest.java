@@ -14,11 +14,10 @@ class ConnectionLimitResolverTest {
     InetAddress address = InetAddress.getByAddress(new byte[] {127, 0, 0, 9});
     List<String> lookups = new ArrayList<>();
     ConnectionLimitResolver resolver =
-        new ConnectionLimitResolver(
-            host -> {
-              lookups.add(host);
-              return new InetAddress[] {address};
-            });
+        new ConnectionLimitResolver(host -> {
+          lookups.add(host);
+          return new InetAddress[] {address};
+        });
     assertEquals(Map.of(), resolver.byAddress(Map.of()));
     assertEquals(Map.of(address, 3), resolver.byAddress(Map.of("one", 3)));
     assertEquals(Map.of(address, 3), resolver.byAddress(Map.of("one", 3)));

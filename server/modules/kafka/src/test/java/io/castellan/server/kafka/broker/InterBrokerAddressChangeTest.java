@@ -44,10 +44,9 @@ class InterBrokerAddressChangeTest {
                           AlterConfigOp.OpType.SET))))
           .all()
           .get(60, TimeUnit.SECONDS);
-      Await.strictly(
-          () ->
-              admin.describeCluster().nodes().get(60, TimeUnit.SECONDS).stream()
-                  .anyMatch(node -> node.id() == MOVED && node.port() == port));
+      Await.strictly(() ->
+          admin.describeCluster().nodes().get(60, TimeUnit.SECONDS).stream()
+              .anyMatch(node -> node.id() == MOVED && node.port() == port));
       next = ThreeBrokerTestCluster.produce(producer, next, acked);
       // Restart the other brokers, so that none of them can rely on an existing connection to the
       // old address.

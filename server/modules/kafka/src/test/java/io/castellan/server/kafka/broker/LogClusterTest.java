@@ -129,12 +129,11 @@ class LogClusterTest {
     leader.deleteBefore(1);
     for (int id = 0; id < 3; id++) {
       Path directory = cluster.directory(id).resolve(TOPIC + "-1");
-      Await.strictly(
-          () -> {
-            try (Stream<Path> files = Files.list(directory)) {
-              return files.noneMatch(file -> file.toString().contains("0".repeat(20) + ".log"));
-            }
-          });
+      Await.strictly(() -> {
+        try (Stream<Path> files = Files.list(directory)) {
+          return files.noneMatch(file -> file.toString().contains("0".repeat(20) + ".log"));
+        }
+      });
     }
     assertThrows(IOException.class, () -> follower.read(0, 1, 100));
   }
@@ -166,13 +165,12 @@ class LogClusterTest {
     RecordLog second = logs(1).log(topic, 0);
     CompletableFuture<RecordLog.State> leading = new CompletableFuture<>();
     logs(1)
-        .onChange(
-            () -> {
-              RecordLog.State state = second.state();
-              if (state != null && state.leaderEpoch() != RecordLog.FOLLOWER) {
-                leading.complete(state);
-              }
-            });
+        .onChange(() -> {
+          RecordLog.State state = second.state();
+          if (state != null && state.leaderEpoch() != RecordLog.FOLLOWER) {
+            leading.complete(state);
+          }
+        });
 
     logs(2).reassign(topic, Map.of(0, List.of(1, 0))).get();
     Await.strictly(
@@ -194,10 +192,9 @@ class LogClusterTest {
     assertTrue(
         logs(1).createTopic(topic, List.of(List.of(1)), Map.of("retention.ms", "5000000")).get());
     logs(2).configure(topic, Map.of("retention.ms", "", "retention.bytes", "7000000")).get();
-    Await.strictly(
-        () ->
-            Map.of("retention.bytes", "7000000")
-                .equals(cluster.broker(1).lifecycle().metadataCache().image().topicConfig(topic)));
+    Await.strictly(() ->
+        Map.of("retention.bytes", "7000000")
+            .equals(cluster.broker(1).lifecycle().metadataCache().image().topicConfig(topic)));
     assertThrows(
         ExecutionException.class,
         () -> logs(2).configure(topic, Map.of("retention.ms", "soon")).get());
@@ -247,12 +244,11 @@ class LogClusterTest {
             assertThrows(ExecutionException.class, denied::get).getCause());
       }
       // Disk usage stays accounted for.
-      Await.strictly(
-          () ->
-              requireNonNull(admin.describeLogDirs(List.of(2)).allDescriptions().get().get(2))
-                  .values()
-                  .stream()
-                  .anyMatch(directory -> directory.replicaInfos().containsKey(partition)));
+      Await.strictly(() ->
+          requireNonNull(admin.describeLogDirs(List.of(2)).allDescriptions().get().get(2))
+              .values()
+              .stream()
+              .anyMatch(directory -> directory.replicaInfos().containsKey(partition)));
     }
   }
 
@@ -261,19 +257,18 @@ class LogClusterTest {
     assertThrows(ExecutionException.class, () -> logs(0).connectPeer(2, channel -> {}).get());
     assertThrows(ExecutionException.class, () -> logs(0).connectPeer(7, channel -> {}).get());
     logs(1)
-        .acceptPeers(
-            channel -> {
-              channel.writeAndFlush(Unpooled.copiedBuffer("hello ", UTF_8));
-              channel
-                  .pipeline()
-                  .addLast(
-                      new ChannelInboundHandlerAdapter() {
-                        @Override
-                        public void channelRead(ChannelHandlerContext ctx, Object bytes) {
-                          ctx.writeAndFlush(bytes);
-                        }
-                      });
-            });
+        .acceptPeers(channel -> {
+          channel.writeAndFlush(Unpooled.copiedBuffer("hello ", UTF_8));
+          channel
+              .pipeline()
+              .addLast(
+                  new ChannelInboundHandlerAdapter() {
+                    @Override
+                    public void channelRead(ChannelHandlerContext ctx, Object bytes) {
+                      ctx.writeAndFlush(bytes);
+                    }
+                  });
+        });
     ByteArrayOutputStream received = new ByteArrayOutputStream();
     var collector =
         new SimpleChannelInboundHandler<ByteBuf>() {

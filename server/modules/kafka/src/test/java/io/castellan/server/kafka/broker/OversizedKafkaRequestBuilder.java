@@ -150,10 +150,8 @@ final class OversizedKafkaRequestBuilder {
     if (type instanceof FieldType.Struct struct && value != null) {
       int key =
           struct.schema().fixed().stream()
-              .filter(
-                  field ->
-                      field.type() == FieldType.Scalar.STRING
-                          || field.type() == FieldType.Scalar.INT32)
+              .filter(field ->
+                  field.type() == FieldType.Scalar.STRING || field.type() == FieldType.Scalar.INT32)
               .mapToInt(FieldSchema::index)
               .findFirst()
               .orElse(-1);

@@ -244,10 +244,9 @@ class PageCacheMissFetchTest {
   private static Fetch.Request fetch(int minBytes, int maxWaitMs, int maxBytes, long... offsets) {
     List<Fetch.Request.Partition> partitions =
         IntStream.range(0, offsets.length)
-            .mapToObj(
-                i ->
-                    new Fetch.Request.Partition(
-                        i, -1, offsets[i], -1, -1, LARGE_BYTES, Uuid.ZERO, Long.MAX_VALUE))
+            .mapToObj(i ->
+                new Fetch.Request.Partition(
+                    i, -1, offsets[i], -1, -1, LARGE_BYTES, Uuid.ZERO, Long.MAX_VALUE))
             .toList();
     return new Fetch.Request(
         null,

@@ -294,17 +294,16 @@ public record SampleKafkaRequests(Uuid topicId) {
 
   private static List<ListOffsets.Request> listOffsets() {
     return Stream.of(-1L, -2L, -3L, -4L, -5L, -6L, -7L, 0L, Long.MAX_VALUE)
-        .map(
-            time ->
-                new ListOffsets.Request(
-                    -1,
-                    (byte) 1,
-                    List.of(
-                        offsets(TOPIC, time, 0, -1),
-                        offsets(TOPIC, time, 0, 99),
-                        offsets(TOPIC, time, 99, -1),
-                        offsets(UNKNOWN, time, 0, -1)),
-                    1000))
+        .map(time ->
+            new ListOffsets.Request(
+                -1,
+                (byte) 1,
+                List.of(
+                    offsets(TOPIC, time, 0, -1),
+                    offsets(TOPIC, time, 0, 99),
+                    offsets(TOPIC, time, 99, -1),
+                    offsets(UNKNOWN, time, 0, -1)),
+                1000))
         .toList();
   }
 
@@ -446,23 +445,22 @@ public record SampleKafkaRequests(Uuid topicId) {
 
   private static List<DescribeConfigs.Request> describeConfigs() {
     return Stream.of(true, false)
-        .map(
-            detailed ->
-                new DescribeConfigs.Request(
-                    List.of(
-                        describeConfigsResource(TOPIC_RESOURCE, TOPIC, null),
-                        describeConfigsResource(
-                            TOPIC_RESOURCE, TOPIC, List.of("retention.ms", "no.such")),
-                        describeConfigsResource(TOPIC_RESOURCE, UNKNOWN, null),
-                        describeConfigsResource(TOPIC_RESOURCE, "bad name", null),
-                        describeConfigsResource(BROKER_RESOURCE, "0", null),
-                        describeConfigsResource(BROKER_RESOURCE, "", null),
-                        describeConfigsResource(BROKER_RESOURCE, "77", null),
-                        describeConfigsResource(BROKER_RESOURCE, "nonsense", null),
-                        describeConfigsResource((byte) 8, "0", null),
-                        describeConfigsResource((byte) 99, "x", null)),
-                    detailed,
-                    detailed))
+        .map(detailed ->
+            new DescribeConfigs.Request(
+                List.of(
+                    describeConfigsResource(TOPIC_RESOURCE, TOPIC, null),
+                    describeConfigsResource(
+                        TOPIC_RESOURCE, TOPIC, List.of("retention.ms", "no.such")),
+                    describeConfigsResource(TOPIC_RESOURCE, UNKNOWN, null),
+                    describeConfigsResource(TOPIC_RESOURCE, "bad name", null),
+                    describeConfigsResource(BROKER_RESOURCE, "0", null),
+                    describeConfigsResource(BROKER_RESOURCE, "", null),
+                    describeConfigsResource(BROKER_RESOURCE, "77", null),
+                    describeConfigsResource(BROKER_RESOURCE, "nonsense", null),
+                    describeConfigsResource((byte) 8, "0", null),
+                    describeConfigsResource((byte) 99, "x", null)),
+                detailed,
+                detailed))
         .toList();
   }
 

@@ -128,10 +128,8 @@ class ServerSideAssignmentTest {
     first.subscribe(List.of("a", "b"));
     Await.strictly(() -> pollAssignment(first).size() == 8);
     second.subscribe(List.of("a", "b"));
-    Await.strictly(
-        () ->
-            List.of(pollAssignment(first).size(), pollAssignment(second).size())
-                .equals(List.of(4, 4)));
+    Await.strictly(() ->
+        List.of(pollAssignment(first).size(), pollAssignment(second).size()).equals(List.of(4, 4)));
   }
 
   private static String assignmentText(KafkaConsumer<?, ?> consumer) {

@@ -62,16 +62,15 @@ class SlowKafkaClientTest {
       ApiVersions.Request request = new ApiVersions.Request("test", "1.0", null, -1);
       int first = client.send(ApiKey.API_VERSIONS, 3, request);
       CompletableFuture<Void> sent =
-          CompletableFuture.runAsync(
-              () -> {
-                try {
-                  for (int i = 1; i < count; i++) {
-                    client.send(ApiKey.API_VERSIONS, 3, request);
-                  }
-                } catch (IOException e) {
-                  throw new AssertionError(e);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            try {
+              for (int i = 1; i < count; i++) {
+                client.send(ApiKey.API_VERSIONS, 3, request);
+              }
+            } catch (IOException e) {
+              throw new AssertionError(e);
+            }
+          });
       for (int i = 0; i < count; i++) {
         assertInstanceOf(
             ApiVersions.Response.class, client.receive(ApiKey.API_VERSIONS, 3, first + i));

@@ -83,9 +83,8 @@ class StalledLogDirectoryTest {
           disk.hangWhen(
               inStalled.and(SimulatedFileOperation.of(SimulatedFileOperation.Kind.WRITE, ".log")));
           Future<RecordMetadata> pending = send(blocked, "stalled-leader");
-          Await.strictly(
-              () ->
-                  !lines.containing("Log directory is stalled", "directory=" + stalled).isEmpty());
+          Await.strictly(() ->
+              !lines.containing("Log directory is stalled", "directory=" + stalled).isEmpty());
           disk.hangWhen(inStalled.and(SimulatedFileOperation.changes()));
           try (KafkaProducer<Integer, Integer> leaderOnly = producerWithoutRetries(cluster)) {
             assertEquals(0, offsetOf(send(leaderOnly, "stalled-follower")));
@@ -103,11 +102,10 @@ class StalledLogDirectoryTest {
           // The StopReplica request for this topic cannot finish on the stalled disk. It must not
           // block the controller's later requests.
           deleter.deleteTopics(List.of("stalled-follower"));
-          Await.strictly(
-              () ->
-                  !lines
-                      .containing("broker=2 partition=stalled-follower-0", "KAFKA_STORAGE_ERROR")
-                      .isEmpty());
+          Await.strictly(() ->
+              !lines
+                  .containing("broker=2 partition=stalled-follower-0", "KAFKA_STORAGE_ERROR")
+                  .isEmpty());
           admin
               .createTopics(
                   List.of(

@@ -392,23 +392,22 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
         KafkaRequestResponder<Metadata.Response> responder) {
       List<Metadata.Response.Topic> topicMetadata = new ArrayList<>();
       synchronized (topics) {
-        topics.forEach(
-            (name, count) -> {
-              List<Metadata.Response.Partition> all = new ArrayList<>();
-              for (int p = 0; p < count; p++) {
-                all.add(
-                    new Metadata.Response.Partition(
-                        (short) 0, p, BROKER, 0, List.of(BROKER), List.of(BROKER), List.of()));
-              }
-              topicMetadata.add(
-                  new Metadata.Response.Topic(
-                      (short) 0,
-                      name,
-                      advertisesTopicIds ? idOf(name) : Uuid.ZERO,
-                      false,
-                      all,
-                      Integer.MIN_VALUE));
-            });
+        topics.forEach((name, count) -> {
+          List<Metadata.Response.Partition> all = new ArrayList<>();
+          for (int p = 0; p < count; p++) {
+            all.add(
+                new Metadata.Response.Partition(
+                    (short) 0, p, BROKER, 0, List.of(BROKER), List.of(BROKER), List.of()));
+          }
+          topicMetadata.add(
+              new Metadata.Response.Topic(
+                  (short) 0,
+                  name,
+                  advertisesTopicIds ? idOf(name) : Uuid.ZERO,
+                  false,
+                  all,
+                  Integer.MIN_VALUE));
+        });
       }
       responder.send(
           new Metadata.Response(

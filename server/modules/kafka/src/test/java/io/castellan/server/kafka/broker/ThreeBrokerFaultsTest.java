@@ -126,16 +126,15 @@ class ThreeBrokerFaultsTest {
       for (int id = 0; id < 3; id++) {
         try (RawKafkaClient client = new RawKafkaClient(cluster.broker(id).address(0))) {
           Record probe = BlankRequest.DEFAULTS.of(ApiKey.ALLOCATE_PRODUCER_IDS, 0, Uuid.ZERO);
-          Await.strictly(
-              () ->
-                  client
-                          .sendAndReceive(
-                              AllocateProducerIds.Response.class,
-                              ApiKey.ALLOCATE_PRODUCER_IDS,
-                              0,
-                              probe)
-                          .errorCode()
-                      == ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code());
+          Await.strictly(() ->
+              client
+                      .sendAndReceive(
+                          AllocateProducerIds.Response.class,
+                          ApiKey.ALLOCATE_PRODUCER_IDS,
+                          0,
+                          probe)
+                      .errorCode()
+                  == ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code());
         }
       }
       try (Admin creator = cluster.admin()) {
@@ -156,15 +155,14 @@ class ThreeBrokerFaultsTest {
       Record request = BlankRequest.ZERO_IDS.of(ApiKey.PRODUCE, 13, Uuid.ZERO);
       try (RawKafkaClient client = new RawKafkaClient(cluster.broker(0).address(0))) {
         // The broker responds until it has heard of the other brokers.
-        Await.strictly(
-            () -> {
-              try {
-                client.receive(ApiKey.PRODUCE, 13, client.sendAsIs(ApiKey.PRODUCE, 13, request));
-                return false;
-              } catch (AssertionError e) {
-                return e.getCause() instanceof EOFException;
-              }
-            });
+        Await.strictly(() -> {
+          try {
+            client.receive(ApiKey.PRODUCE, 13, client.sendAsIs(ApiKey.PRODUCE, 13, request));
+            return false;
+          } catch (AssertionError e) {
+            return e.getCause() instanceof EOFException;
+          }
+        });
       }
       try (RawKafkaClient client = new RawKafkaClient(cluster.broker(0).address(0))) {
         var versions =

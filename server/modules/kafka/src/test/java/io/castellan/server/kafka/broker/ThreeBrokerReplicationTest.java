@@ -158,16 +158,15 @@ class ThreeBrokerReplicationTest {
       cluster.start(2);
       // Retry the creation until the old topic's last replica is deleted. The new topic must not
       // contain any of the old topic's records.
-      Await.strictly(
-          () -> {
-            try {
-              admin.createTopics(List.of(topic)).all().get();
-              return true;
-            } catch (ExecutionException e) {
-              assertInstanceOf(TopicExistsException.class, e.getCause());
-              return false;
-            }
-          });
+      Await.strictly(() -> {
+        try {
+          admin.createTopics(List.of(topic)).all().get();
+          return true;
+        } catch (ExecutionException e) {
+          assertInstanceOf(TopicExistsException.class, e.getCause());
+          return false;
+        }
+      });
       cluster.awaitIsrSize(3);
       try (KafkaProducer<Integer, Integer> producer = cluster.producer()) {
         ThreeBrokerTestCluster.produce(producer, 0, acked);

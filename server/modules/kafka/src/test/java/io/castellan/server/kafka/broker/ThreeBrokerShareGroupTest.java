@@ -135,11 +135,10 @@ class ThreeBrokerShareGroupTest {
 
   /** Consumes until the group's lag is zero. */
   private void readAll(KafkaShareConsumer<Integer, Integer> member) throws Exception {
-    Await.strictly(
-        () -> {
-          readSome(member);
-          return listOffsets(state -> state.lag().orElse(-1L)).equals(forAllPartitions(0));
-        });
+    Await.strictly(() -> {
+      readSome(member);
+      return listOffsets(state -> state.lag().orElse(-1L)).equals(forAllPartitions(0));
+    });
   }
 
   private void readSome(KafkaShareConsumer<Integer, Integer> member) {
@@ -152,21 +151,19 @@ class ThreeBrokerShareGroupTest {
     }
     member
         .commitSync()
-        .forEach(
-            (partition, failure) -> {
-              if (failure.isEmpty()) {
-                records
-                    .records(partition.topicPartition())
-                    .forEach(consumed -> acknowledged.add(consumed.value()));
-              }
-            });
+        .forEach((partition, failure) -> {
+          if (failure.isEmpty()) {
+            records
+                .records(partition.topicPartition())
+                .forEach(consumed -> acknowledged.add(consumed.value()));
+          }
+        });
   }
 
   private void awaitNoMembers() throws Exception {
-    Await.strictly(
-        () ->
-            admin.describeShareGroups(List.of(GROUP)).all().get().values().stream()
-                .allMatch(group -> group.members().isEmpty()));
+    Await.strictly(() ->
+        admin.describeShareGroups(List.of(GROUP)).all().get().values().stream()
+            .allMatch(group -> group.members().isEmpty()));
   }
 
   /** Returns the start offset of each partition for which the group has state. */
@@ -183,12 +180,11 @@ class ThreeBrokerShareGroupTest {
         .listShareGroupOffsets(Map.of(GROUP, all))
         .partitionsToOffsetInfo(GROUP)
         .get()
-        .forEach(
-            (partition, state) -> {
-              if (state != null) {
-                values.put(partition, field.applyAsLong(state));
-              }
-            });
+        .forEach((partition, state) -> {
+          if (state != null) {
+            values.put(partition, field.applyAsLong(state));
+          }
+        });
     return values;
   }
 

@@ -83,14 +83,13 @@ class ThreeBrokerTransactionsTest {
     admin.updateFeatures(Map.of(FEATURE, version2), new UpdateFeaturesOptions()).all().get();
     for (int id = 0; id < 3; id++) {
       DescribeFeaturesOptions options = new DescribeFeaturesOptions().nodeId(id);
-      Await.strictly(
-          () ->
-              admin
-                  .describeFeatures(options)
-                  .featureMetadata()
-                  .get()
-                  .finalizedFeatures()
-                  .containsKey(FEATURE));
+      Await.strictly(() ->
+          admin
+              .describeFeatures(options)
+              .featureMetadata()
+              .get()
+              .finalizedFeatures()
+              .containsKey(FEATURE));
     }
   }
 

@@ -140,12 +140,10 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
         latestOffsets.put(entry.key, entry.offset);
       }
     }
-    entries.removeIf(
-        entry ->
-            entry.markerType == null
-                && entry.offset < end
-                && (entry.value == null
-                    || latestOffsets.getOrDefault(entry.key, -1L) != entry.offset));
+    entries.removeIf(entry ->
+        entry.markerType == null
+            && entry.offset < end
+            && (entry.value == null || latestOffsets.getOrDefault(entry.key, -1L) != entry.offset));
   }
 
   /** Loads the log into an empty shard. */

@@ -195,11 +195,10 @@ class GroupBudgetTest {
         new OffsetCommitterIdentity("", null, -1, producer != null, true),
         producer,
         IntStream.range(from, until)
-            .mapToObj(
-                partition ->
-                    new CommitOffsetsRequest.Offset(
-                        new TopicPartition("t", partition),
-                        new CommittedOffset(1, -1, metadata, 0, -1)))
+            .mapToObj(partition ->
+                new CommitOffsetsRequest.Offset(
+                    new TopicPartition("t", partition),
+                    new CommittedOffset(1, -1, metadata, 0, -1)))
             .toList());
   }
 

@@ -84,9 +84,8 @@ class OffsetCommitSimulationTest {
     } else if (roll < 43) {
       coordinator.submit((shard, now, out) -> shard.deleteGroup(group, error -> {}, now, out));
     } else if (roll < 46) {
-      coordinator.submit(
-          (shard, now, out) ->
-              shard.deleteOffsets(group, List.of(partition), error -> {}, now, out));
+      coordinator.submit((shard, now, out) ->
+          shard.deleteOffsets(group, List.of(partition), error -> {}, now, out));
     } else if (roll < 49) {
       coordinator.submit((shard, now, out) -> shard.onPartitionsDeleted(List.of(partition), out));
     } else if (roll < 51) {

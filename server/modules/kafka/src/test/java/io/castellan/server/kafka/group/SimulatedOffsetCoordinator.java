@@ -106,9 +106,8 @@ public final class SimulatedOffsetCoordinator {
             List.of(
                 new CommitOffsetsRequest.Offset(
                     partition, new CommittedOffset(offset, -1, "", 1, -1))));
-    submit(
-        (shard, nowMs, out) ->
-            shard.commit(group, request, codes -> callback.accept(codes.get(0)), nowMs, out));
+    submit((shard, nowMs, out) ->
+        shard.commit(group, request, codes -> callback.accept(codes.get(0)), nowMs, out));
   }
 
   /** Commits or aborts a producer's transaction. */

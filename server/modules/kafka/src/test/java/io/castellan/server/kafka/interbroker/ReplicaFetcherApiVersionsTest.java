@@ -73,10 +73,9 @@ class ReplicaFetcherApiVersionsTest {
   private static BrokerApiVersions upTo(Map<ApiKey, Integer> max) {
     return new BrokerApiVersions(
         max.entrySet().stream()
-            .map(
-                api ->
-                    new ApiVersions.Response.ApiVersion(
-                        api.getKey().id(), (short) 0, api.getValue().shortValue()))
+            .map(api ->
+                new ApiVersions.Response.ApiVersion(
+                    api.getKey().id(), (short) 0, api.getValue().shortValue()))
             .toList());
   }
 }

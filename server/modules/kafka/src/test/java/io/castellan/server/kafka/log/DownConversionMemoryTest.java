@@ -83,12 +83,11 @@ class DownConversionMemoryTest {
   private static ByteBuf send(DownConvertedLogSlice converted) {
     ByteBuf sent = Unpooled.buffer();
     while (sent.readableBytes() < converted.sizeInBytes()) {
-      converted.next(
-          chunk -> {
-            ByteBuf bytes = assertInstanceOf(ByteBuf.class, chunk);
-            sent.writeBytes(bytes);
-            bytes.release();
-          });
+      converted.next(chunk -> {
+        ByteBuf bytes = assertInstanceOf(ByteBuf.class, chunk);
+        sent.writeBytes(bytes);
+        bytes.release();
+      });
     }
     assertEquals(converted.sizeInBytes(), sent.readableBytes());
     return sent;

@@ -351,37 +351,32 @@ class PartitionLogCrashConsistencyTest {
       String context) {
     TreeMap<Long, String> required = new TreeMap<>(before.records());
     required.keySet().retainAll(after.records().keySet());
-    required.forEach(
-        (offset, record) -> {
-          assertEquals(record, found.records().get(offset), "record was lost, " + context);
-          assertTrue(
-              !found.offsetsWithoutEpoch().contains(offset), "leader epoch was lost, " + context);
-        });
+    required.forEach((offset, record) -> {
+      assertEquals(record, found.records().get(offset), "record was lost, " + context);
+      assertTrue(
+          !found.offsetsWithoutEpoch().contains(offset), "leader epoch was lost, " + context);
+    });
     before
         .sequences()
-        .forEach(
-            (producer, sequence) -> {
-              if (sequence.equals(after.sequences().get(producer))
-                  && required.values().stream().anyMatch(r -> r.startsWith(producer + ":"))) {
-                assertEquals(
-                    sequence,
-                    found.sequences().get(producer),
-                    "wrong producer sequence, " + context);
-              }
-            });
+        .forEach((producer, sequence) -> {
+          if (sequence.equals(after.sequences().get(producer))
+              && required.values().stream().anyMatch(r -> r.startsWith(producer + ":"))) {
+            assertEquals(
+                sequence, found.sequences().get(producer), "wrong producer sequence, " + context);
+          }
+        });
     found
         .records()
-        .forEach(
-            (offset, record) ->
-                assertTrue(
-                    everWritten.getOrDefault(offset, Set.of()).contains(record),
-                    () ->
-                        "recovered a record that was never written: "
-                            + offset
-                            + ":"
-                            + record
-                            + ", "
-                            + context));
+        .forEach((offset, record) ->
+            assertTrue(
+                everWritten.getOrDefault(offset, Set.of()).contains(record),
+                () ->
+                    "recovered a record that was never written: "
+                        + offset
+                        + ":"
+                        + record
+                        + ", "
+                        + context));
     for (long offset : found.committed()) {
       assertTrue(
           !before.aborted().contains(offset),
@@ -516,11 +511,10 @@ class PartitionLogCrashConsistencyTest {
                       + text(requireNonNull(reader.record().value())));
               boolean isAborted =
                   aborted.stream()
-                      .anyMatch(
-                          txn ->
-                              txn.producerId() == batch.producerId()
-                                  && txn.firstOffset() <= offset
-                                  && offset <= txn.lastOffset());
+                      .anyMatch(txn ->
+                          txn.producerId() == batch.producerId()
+                              && txn.firstOffset() <= offset
+                              && offset <= txn.lastOffset());
               if (!isAborted) {
                 unaborted.add(offset);
               }

@@ -278,9 +278,8 @@ final class PartitionLogCrashWorkload {
    */
   private boolean allProducersHaveRecords() {
     return sequences.keySet().stream()
-        .allMatch(
-            producer ->
-                records.values().stream().anyMatch(record -> record.startsWith(producer + ":")));
+        .allMatch(producer ->
+            records.values().stream().anyMatch(record -> record.startsWith(producer + ":")));
   }
 
   private static boolean isTransactional(String record) {
@@ -310,19 +309,17 @@ final class PartitionLogCrashWorkload {
     Map<String, Long> last = new HashMap<>();
     records
         .headMap(until)
-        .forEach(
-            (offset, record) -> {
-              if (!aborted.contains(offset)) {
-                last.put(key(record), offset);
-              }
-            });
+        .forEach((offset, record) -> {
+          if (!aborted.contains(offset)) {
+            last.put(key(record), offset);
+          }
+        });
     records
         .headMap(until)
         .entrySet()
-        .removeIf(
-            entry ->
-                aborted.contains(entry.getKey())
-                    || !entry.getKey().equals(last.get(key(entry.getValue()))));
+        .removeIf(entry ->
+            aborted.contains(entry.getKey())
+                || !entry.getKey().equals(last.get(key(entry.getValue()))));
   }
 
   private static String key(String record) {

@@ -46,10 +46,9 @@ class ReadErrorsTest {
       LogView view = test.log.view();
       var failure = StorageException.failed("read", view.segments()[0].path(), cause);
       return seconds
-          .filter(
-              second ->
-                  ReadErrors.report(test.log.topicPartition(), view, failure, second * 1000L)
-                      == ErrorCode.CORRUPT_MESSAGE)
+          .filter(second ->
+              ReadErrors.report(test.log.topicPartition(), view, failure, second * 1000L)
+                  == ErrorCode.CORRUPT_MESSAGE)
           .boxed()
           .toList();
     }

@@ -26,15 +26,14 @@ class RecordBatchValidatorMemoryTest {
             .append(0, null, new byte[100])
             .finish();
     FutureTask<ByteBuf> readValue =
-        new FutureTask<>(
-            () -> {
-              BatchDecompressor decompressor = RecordBatchValidator.threadLocal().decompressor();
-              try (RecordReader reader =
-                  new RecordReader(RecordReader.Depth.WHOLE, 1000, decompressor)) {
-                assertTrue(reader.open(batch).next());
-                return Objects.requireNonNull(reader.record().value());
-              }
-            });
+        new FutureTask<>(() -> {
+          BatchDecompressor decompressor = RecordBatchValidator.threadLocal().decompressor();
+          try (RecordReader reader =
+              new RecordReader(RecordReader.Depth.WHOLE, 1000, decompressor)) {
+            assertTrue(reader.open(batch).next());
+            return Objects.requireNonNull(reader.record().value());
+          }
+        });
 
     ByteBuf sliceOfDecompressorBuffer;
     try (Lane lane = new Lane("storage", 1, Clock.SYSTEM, (failed, cause) -> {})) {

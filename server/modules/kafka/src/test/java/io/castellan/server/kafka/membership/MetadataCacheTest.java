@@ -16,10 +16,9 @@ class MetadataCacheTest {
     Lane lane = new Lane("controller", 8, new ManualClock(), (failed, cause) -> {});
     MetadataCache cache = new MetadataCache(lane, StateBudget.unlimited(), image -> {});
     List<Integer> controllers = new ArrayList<>();
-    cache.addImageListener(
-        (before, after) -> {
-          throw new StackOverflowError();
-        });
+    cache.addImageListener((before, after) -> {
+      throw new StackOverflowError();
+    });
     cache.addImageListener((before, after) -> controllers.add(after.controllerId()));
     lane.runOnce();
     cache.replace(ClusterImage.empty("cluster"), 7);

@@ -137,9 +137,8 @@ class KafkaConnectionTest {
   @AfterEach
   void close() {
     // A coordinator completes every request sooner or later, which releases its memory.
-    joins.forEach(
-        join ->
-            join.send(new JoinGroup.Response(0, (short) 0, 1, null, "", "", false, "", List.of())));
+    joins.forEach(join ->
+        join.send(new JoinGroup.Response(0, (short) 0, 1, null, "", "", false, "", List.of())));
     syncs.forEach(sync -> sync.send(syncResponse(0)));
     connection.finishAndReleaseAll();
   }
@@ -254,12 +253,11 @@ class KafkaConnectionTest {
   @Test
   void controlRequestThatThrowsIsRepeated() {
     aclsLoaded.set(true);
-    authorizer.setAclSource(
-        () ->
-            KafkaAclSnapshot.of(
-                Map.of(
-                    new ResourcePattern(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME, false),
-                    Set.of(new KafkaAclEntry("User:*", "*", KafkaAclOperation.ALL, true)))));
+    authorizer.setAclSource(() ->
+        KafkaAclSnapshot.of(
+            Map.of(
+                new ResourcePattern(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME, false),
+                Set.of(new KafkaAclEntry("User:*", "*", KafkaAclOperation.ALL, true)))));
     sendControlRequest();
 
     assertFalse(connection.isOpen());

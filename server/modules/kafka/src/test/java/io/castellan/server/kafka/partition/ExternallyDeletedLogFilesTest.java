@@ -273,10 +273,8 @@ class ExternallyDeletedLogFilesTest {
               () ->
                   owner
                       .all()
-                      .forEach(
-                          hosted ->
-                              LogMaintenanceScheduler.applyRetention(
-                                  hosted.partition(), intervalMs)),
+                      .forEach(hosted ->
+                          LogMaintenanceScheduler.applyRetention(hosted.partition(), intervalMs)),
               owner.lane()));
     }
   }

@@ -338,10 +338,9 @@ class FollowerPartitionTest {
       disk.heal();
       // Retry until the follower notices that the disk has space again. It checks free space twice:
       // before it fetches and when the records arrive.
-      Await.strictly(
-          () ->
-              runStep(follower::resume) instanceof NextReplicaFetcherStep.SendRequest
-                  && send(follower, 1, 1) instanceof NextReplicaFetcherStep.SendRequest);
+      Await.strictly(() ->
+          runStep(follower::resume) instanceof NextReplicaFetcherStep.SendRequest
+              && send(follower, 1, 1) instanceof NextReplicaFetcherStep.SendRequest);
       assertEquals(2, broker.find(ORDERS).view().logEndOffset());
     }
   }
@@ -537,9 +536,8 @@ class FollowerPartitionTest {
     try (Stream<Path> files = Files.walk(root)) {
       for (Path segment :
           files
-              .filter(
-                  file ->
-                      root.equals(file.getParent()) && file.toString().endsWith(".truncated.log"))
+              .filter(file ->
+                  root.equals(file.getParent()) && file.toString().endsWith(".truncated.log"))
               .sorted()
               .toList()) {
         for (Records records =

@@ -103,11 +103,10 @@ class LeaderPartitionTest {
   void laggingFollowerLeavesIsrAndRejoinsWhenCaughtUp() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     CompletableFuture<LogAppendResult> waiting = broker.send(ORDERS, ACKS_ALL, "one");
-    Await.strictly(
-        () -> {
-          broker.onLaneOf(ORDERS, () -> broker.hosted(ORDERS).maybeShrinkIsr());
-          return !submitted.isEmpty();
-        });
+    Await.strictly(() -> {
+      broker.onLaneOf(ORDERS, () -> broker.hosted(ORDERS).maybeShrinkIsr());
+      return !submitted.isEmpty();
+    });
     SubmittedChange shrink = nextSubmitted();
     assertEquals(List.of(SELF), shrink.change().isr());
     assertFalse(waiting.isDone());
@@ -137,11 +136,10 @@ class LeaderPartitionTest {
   void followerWaitingForDataIsWokenWhenItIsRemovedFromIsr() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.append(ORDERS, "one");
-    Await.strictly(
-        () -> {
-          broker.onLaneOf(ORDERS, () -> broker.hosted(ORDERS).maybeShrinkIsr());
-          return !submitted.isEmpty();
-        });
+    Await.strictly(() -> {
+      broker.onLaneOf(ORDERS, () -> broker.hosted(ORDERS).maybeShrinkIsr());
+      return !submitted.isEmpty();
+    });
     SubmittedChange shrink = nextSubmitted();
     fetch(8, 1);
     Await.strictly(() -> broker.find(ORDERS).view().highWatermark() == 1);

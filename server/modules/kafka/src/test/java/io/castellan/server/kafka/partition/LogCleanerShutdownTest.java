@@ -109,10 +109,9 @@ class LogCleanerShutdownTest {
           .join()
           .all()
           .get(0)
-          .execute(
-              () -> {
-                throw new IllegalStateException("simulated bug in the cleaner");
-              });
+          .execute(() -> {
+            throw new IllegalStateException("simulated bug in the cleaner");
+          });
 
       Await.strictly(() -> GaugeReader.read(metrics, deadThreads) == 1);
     }

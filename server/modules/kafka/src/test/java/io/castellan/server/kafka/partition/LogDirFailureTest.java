@@ -142,11 +142,10 @@ class LogDirFailureTest {
       lane.execute(() -> assertDoesNotThrow(() -> gate.await(20, TimeUnit.SECONDS)));
       CompletableFuture<LogAppendResult> lost = broker.send(PARTITION, "staged when upkeep comes");
       CompletableFuture<Void> maintenance = new CompletableFuture<>();
-      lane.execute(
-          () -> {
-            broker.hosted(PARTITION).runMaintenance(log -> log.applyRetention(0));
-            maintenance.complete(null);
-          });
+      lane.execute(() -> {
+        broker.hosted(PARTITION).runMaintenance(log -> log.applyRetention(0));
+        maintenance.complete(null);
+      });
       disk.setFreeSpace(10);
       gate.countDown();
       ReplicaManagerFixture.await(maintenance);
@@ -434,13 +433,11 @@ class LogDirFailureTest {
         refreshCheckpoints(broker, directory);
         disk.clearOperations();
         cleaner.probeDisksEvery(10);
-        Await.strictly(
-            () -> {
-              refreshCheckpoints(broker, directory);
-              return disk.count(
-                      SimulatedFileOperation.of(Kind.RENAME, "replication-offset-checkpoint"))
-                  > 0;
-            });
+        Await.strictly(() -> {
+          refreshCheckpoints(broker, directory);
+          return disk.count(SimulatedFileOperation.of(Kind.RENAME, "replication-offset-checkpoint"))
+              > 0;
+        });
         healthy.updateConfig(compact);
         maintenance.execute(() -> cleaner.onStalledLanesChanged(1));
         Await.strictly(() -> healthy.view().sizeInBytes() < bytes);
@@ -529,19 +526,18 @@ class LogDirFailureTest {
       CompletableFuture<FutureLogPromotion.Outcome> outcome = new CompletableFuture<>();
       partition
           .executor()
-          .execute(
-              () -> {
-                LogDirMove move = new LogDirMove(partition, target, null, sourceLane);
-                move.setFutureLog(
-                    target.openFuture(
-                        PARTITION, null, partition.config(), move.deletions(), () -> {}, 0));
-                FutureLogCopier copier = new FutureLogCopier();
-                copier.truncateToSource(move);
-                while (copier.copyChunk(move, 0) != FutureLogCopier.CAUGHT_UP) {}
-                // This task precedes the deletion of the old log on the same lane.
-                sourceLane.execute(failAfterSwap);
-                FutureLogPromotion.start(broker.logManager, move, () -> true, outcome::complete);
-              });
+          .execute(() -> {
+            LogDirMove move = new LogDirMove(partition, target, null, sourceLane);
+            move.setFutureLog(
+                target.openFuture(
+                    PARTITION, null, partition.config(), move.deletions(), () -> {}, 0));
+            FutureLogCopier copier = new FutureLogCopier();
+            copier.truncateToSource(move);
+            while (copier.copyChunk(move, 0) != FutureLogCopier.CAUGHT_UP) {}
+            // This task precedes the deletion of the old log on the same lane.
+            sourceLane.execute(failAfterSwap);
+            FutureLogPromotion.start(broker.logManager, move, () -> true, outcome::complete);
+          });
       assertTrue(ReplicaManagerFixture.await(outcome).promoted());
       assertTrue(partition.isOffline());
     }

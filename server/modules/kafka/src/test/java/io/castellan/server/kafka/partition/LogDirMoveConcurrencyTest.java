@@ -74,14 +74,13 @@ class LogDirMoveConcurrencyTest {
     CompletableFuture<T> outcome = new CompletableFuture<>();
     partition
         .executor()
-        .execute(
-            () -> {
-              try {
-                outcome.complete(work.get());
-              } catch (RuntimeException | Error failed) {
-                outcome.completeExceptionally(failed);
-              }
-            });
+        .execute(() -> {
+          try {
+            outcome.complete(work.get());
+          } catch (RuntimeException | Error failed) {
+            outcome.completeExceptionally(failed);
+          }
+        });
     return ReplicaManagerFixture.await(outcome);
   }
 
@@ -133,33 +132,31 @@ class LogDirMoveConcurrencyTest {
     LogDirMove move = new LogDirMove(partition, directory, null, partition.lane());
     CompletableFuture<FutureLogPromotion.Outcome> outcome = new CompletableFuture<>();
     long start =
-        onLane(
-            () -> {
-              FutureLogCopier copier = new FutureLogCopier();
-              move.setFutureLog(
-                  directory.openFuture(
-                      PARTITION,
-                      null,
-                      partition.config(),
-                      new FileDeletionQueue(),
-                      move::assertOwner,
-                      NOW));
-              copier.truncateToSource(move);
-              while (copier.copyChunk(move, NOW) != FutureLogCopier.CAUGHT_UP) {}
-              List<Long> bases =
-                  partition.view().segmentOffsetsBefore(-1, 100, FetchIsolation.LOG_END, 0);
-              long base = bases.get(bases.size() / 2);
-              partition
-                  .delayedDeleteRecords()
-                  .deleteRecords(
-                      base, 0, (error, lowWatermark) -> assertEquals(ErrorCode.NONE, error));
-              assertEquals(
-                  -1,
-                  partition.log().checkpointOffsets().logStartOffset(),
-                  "the first segment's name implies the log start offset");
-              FutureLogPromotion.start(broker.logManager, move, () -> true, outcome::complete);
-              return base;
-            });
+        onLane(() -> {
+          FutureLogCopier copier = new FutureLogCopier();
+          move.setFutureLog(
+              directory.openFuture(
+                  PARTITION,
+                  null,
+                  partition.config(),
+                  new FileDeletionQueue(),
+                  move::assertOwner,
+                  NOW));
+          copier.truncateToSource(move);
+          while (copier.copyChunk(move, NOW) != FutureLogCopier.CAUGHT_UP) {}
+          List<Long> bases =
+              partition.view().segmentOffsetsBefore(-1, 100, FetchIsolation.LOG_END, 0);
+          long base = bases.get(bases.size() / 2);
+          partition
+              .delayedDeleteRecords()
+              .deleteRecords(base, 0, (error, lowWatermark) -> assertEquals(ErrorCode.NONE, error));
+          assertEquals(
+              -1,
+              partition.log().checkpointOffsets().logStartOffset(),
+              "the first segment's name implies the log start offset");
+          FutureLogPromotion.start(broker.logManager, move, () -> true, outcome::complete);
+          return base;
+        });
     assertTrue(ReplicaManagerFixture.await(outcome).promoted());
     assertTrue(start > 0);
     assertEquals(start, partition.view().logStartOffset());

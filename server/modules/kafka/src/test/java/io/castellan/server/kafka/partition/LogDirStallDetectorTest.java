@@ -173,15 +173,14 @@ class LogDirStallDetectorTest {
   private void assertNoStall(Predicate<SimulatedFileOperation> slow, Runnable task) {
     AtomicInteger operations = new AtomicInteger();
     AtomicBoolean stalled = new AtomicBoolean();
-    disk.hangWhen(
-        operation -> {
-          if (slow.test(operation) && owner.lane().isOwner()) {
-            operations.incrementAndGet();
-            check();
-            stalled.compareAndSet(false, owner.isStalled());
-          }
-          return false;
-        });
+    disk.hangWhen(operation -> {
+      if (slow.test(operation) && owner.lane().isOwner()) {
+        operations.incrementAndGet();
+        check();
+        stalled.compareAndSet(false, owner.isStalled());
+      }
+      return false;
+    });
     ReplicaManagerFixture.await(CompletableFuture.runAsync(task, owner.lane()));
     assertTrue(operations.get() >= OPERATIONS, () -> "slow operations: " + operations);
     assertFalse(stalled.get(), "the lane was reported as stalled");

@@ -153,11 +153,10 @@ public final class ReplicaManagerFixture implements AutoCloseable {
     find(partition)
         .partition()
         .executor()
-        .execute(
-            () -> {
-              task.run();
-              done.complete(null);
-            });
+        .execute(() -> {
+          task.run();
+          done.complete(null);
+        });
     await(done);
   }
 

@@ -103,14 +103,13 @@ class ReplicaManagerTest {
     CountDownLatch gate = new CountDownLatch(1);
     partition
         .lane()
-        .execute(
-            () -> {
-              try {
-                gate.await();
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              }
-            });
+        .execute(() -> {
+          try {
+            gate.await();
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
     List<Long> highWatermarksSeen = new CopyOnWriteArrayList<>();
     List<CompletableFuture<LogAppendResult>> sent = new ArrayList<>();
     for (int i = 0; i < 5; i++) {

@@ -147,13 +147,12 @@ final class ReplicaTrio implements AutoCloseable {
         .append(NOW, key.getBytes(UTF_8), value == null ? null : value.getBytes(UTF_8))
         .finish();
     LogAppendResult result =
-        call(
-            done ->
-                leader()
-                    .handle()
-                    .append(
-                        new PartitionAppendRequest(
-                            batch, AppendOrigin.CLIENT, (short) 1, 10_000, done)));
+        call(done ->
+            leader()
+                .handle()
+                .append(
+                    new PartitionAppendRequest(
+                        batch, AppendOrigin.CLIENT, (short) 1, 10_000, done)));
     assertEquals(ErrorCode.NONE, result.error());
   }
 
@@ -326,10 +325,9 @@ final class ReplicaTrio implements AutoCloseable {
               new LogCleanerBuffers.Limits(1 << 16, 0.9, 1000), bytes -> {}, () -> false)) {
         var work = new LogCleanerManager.LogToClean(handle().partition(), range);
         CompactionTask.Outcome outcome =
-            call(
-                done ->
-                    lane.execute(
-                        new CompactionTask(lane, work, buffers, broker().logManager, done)::start));
+            call(done ->
+                lane.execute(
+                    new CompactionTask(lane, work, buffers, broker().logManager, done)::start));
         assertNotNull(outcome.directory(), outcome::toString);
       }
     }
@@ -354,10 +352,8 @@ final class ReplicaTrio implements AutoCloseable {
           && request.step() instanceof FollowerFetchStateMachine.FetchEpochEndOffset lookup) {
         LeaderEpochFileCache.Entry end =
             get(follower.leader()).view().endOffsetForEpoch(lookup.epoch());
-        respond(
-            done ->
-                follower.onEpochEnd(
-                    new LeaderEpochEndOffset(end.epoch(), end.startOffset()), done));
+        respond(done ->
+            follower.onEpochEnd(new LeaderEpochEndOffset(end.epoch(), end.startOffset()), done));
       }
       if (!(next instanceof NextReplicaFetcherStep.SendRequest request
           && request.step() instanceof FollowerFetchStateMachine.Fetch fetch)) {
@@ -367,10 +363,8 @@ final class ReplicaTrio implements AutoCloseable {
       LeaderEpochFileCache.Entry end = view.endOffsetForEpoch(fetch.lastEpoch());
       if (end.epoch() >= 0
           && (end.epoch() < fetch.lastEpoch() || end.startOffset() < fetch.offset())) {
-        respond(
-            done ->
-                follower.onDiverging(
-                    new LeaderEpochEndOffset(end.epoch(), end.startOffset()), done));
+        respond(done ->
+            follower.onDiverging(new LeaderEpochEndOffset(end.epoch(), end.startOffset()), done));
       } else if (fetch.offset() < view.logStartOffset() || fetch.offset() > view.logEndOffset()) {
         respond(done -> follower.onOutOfRange(view.logStartOffset(), view.logEndOffset(), done));
       } else {

@@ -29,14 +29,13 @@ class ThrottlerTest {
     Throttler throttler = new Throttler(() -> 1, clock::nanoTime);
     CountDownLatch start = new CountDownLatch(1);
     Thread cleaner =
-        new Thread(
-            () -> {
-              throttler.maybeThrottle(1);
-              clock.advanceMs(400);
-              start.countDown();
-              // This call would sleep for days if the test did not stop the throttler.
-              throttler.maybeThrottle(1_000_000);
-            });
+        new Thread(() -> {
+          throttler.maybeThrottle(1);
+          clock.advanceMs(400);
+          start.countDown();
+          // This call would sleep for days if the test did not stop the throttler.
+          throttler.maybeThrottle(1_000_000);
+        });
     cleaner.start();
     start.await();
     assertFalse(throttler.isStopped());
@@ -49,15 +48,14 @@ class ThrottlerTest {
   void doesNotSleepBelowRateLimit() throws Exception {
     Throttler throttler = new Throttler(() -> 1, clock::nanoTime);
     Thread cleaner =
-        new Thread(
-            () -> {
-              for (int i = 0; i < 1_000; i++) {
-                clock.advanceMs(1_001_000);
-                // If this call were wrongly throttled, it would sleep for about 15 minutes and the
-                // test would fail.
-                throttler.maybeThrottle(1_000);
-              }
-            });
+        new Thread(() -> {
+          for (int i = 0; i < 1_000; i++) {
+            clock.advanceMs(1_001_000);
+            // If this call were wrongly throttled, it would sleep for about 15 minutes and the
+            // test would fail.
+            throttler.maybeThrottle(1_000);
+          }
+        });
     cleaner.start();
     cleaner.join(TimeUnit.SECONDS.toMillis(60));
     assertFalse(cleaner.isAlive());

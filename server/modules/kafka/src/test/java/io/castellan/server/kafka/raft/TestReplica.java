@@ -113,12 +113,11 @@ final class TestReplica implements RaftListener, AutoCloseable {
     List<ApiVersions.Response.ApiVersion> apis =
         registry.servedApis().stream()
             .filter(served -> !oldApis || served.api().id() < 80)
-            .map(
-                served ->
-                    new ApiVersions.Response.ApiVersion(
-                        served.api().id(),
-                        (short) 0,
-                        oldApis ? (short) (served.api().id() == 1 ? 13 : 0) : served.maxVersion()))
+            .map(served ->
+                new ApiVersions.Response.ApiVersion(
+                    served.api().id(),
+                    (short) 0,
+                    oldApis ? (short) (served.api().id() == 1 ? 13 : 0) : served.maxVersion()))
             .collect(Collectors.toCollection(ArrayList::new));
     apis.add(new ApiVersions.Response.ApiVersion((short) 18, (short) 0, (short) 4));
     List<ApiVersions.Response.SupportedFeatureKey> features =

@@ -142,10 +142,8 @@ class LineageTest {
 
   private static List<LeaderEpochFileCache.Entry> epochs(int... epochsAndOffsets) {
     return IntStream.range(0, epochsAndOffsets.length / 2)
-        .mapToObj(
-            i ->
-                new LeaderEpochFileCache.Entry(
-                    epochsAndOffsets[2 * i], epochsAndOffsets[2 * i + 1]))
+        .mapToObj(i ->
+            new LeaderEpochFileCache.Entry(epochsAndOffsets[2 * i], epochsAndOffsets[2 * i + 1]))
         .toList();
   }
 

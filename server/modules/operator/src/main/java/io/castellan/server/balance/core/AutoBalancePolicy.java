@@ -45,11 +45,9 @@ public final class AutoBalancePolicy {
       } else {
         new DiskBalancer(host)
             .underused()
-            .ifPresent(
-                disk ->
-                    reasons.put(
-                        host.id,
-                        name(host, disk) + " has less than half of its share of the data"));
+            .ifPresent(disk ->
+                reasons.put(
+                    host.id, name(host, disk) + " has less than half of its share of the data"));
       }
     }
     // Brokers that are added together are filled together.

@@ -136,19 +136,14 @@ public record ClusterLoad(
   /** Returns the moves between log directories that are in progress, one for each replica. */
   public List<Move> diskMoves() {
     List<Move> moves = new ArrayList<>();
-    partitions.forEach(
-        (id, partition) ->
-            partition.locations.forEach(
-                (broker, location) -> {
-                  if (location.isMoving() && partition.replicas.contains(broker)) {
-                    moves.add(
-                        new Move(
-                            id,
-                            partition.replicas,
-                            partition.replicas,
-                            Map.of(broker, location.target)));
-                  }
-                }));
+    partitions.forEach((id, partition) ->
+        partition.locations.forEach((broker, location) -> {
+          if (location.isMoving() && partition.replicas.contains(broker)) {
+            moves.add(
+                new Move(
+                    id, partition.replicas, partition.replicas, Map.of(broker, location.target)));
+          }
+        }));
     return moves;
   }
 
@@ -203,25 +198,23 @@ public record ClusterLoad(
 
   public ClusterLoad withTraffic(ToLongFunction<PartitionId> bytesPerSecond) {
     SortedMap<PartitionId, Partition> all = new TreeMap<>(partitions);
-    all.replaceAll(
-        (id, old) ->
-            new Partition(
-                old.replicas,
-                old.leader,
-                old.isr,
-                old.bytes,
-                bytesPerSecond.applyAsLong(id),
-                old.pinned,
-                old.locations));
+    all.replaceAll((id, old) ->
+        new Partition(
+            old.replicas,
+            old.leader,
+            old.isr,
+            old.bytes,
+            bytesPerSecond.applyAsLong(id),
+            old.pinned,
+            old.locations));
     return new ClusterLoad(brokers, all);
   }
 
   /** Returns this cluster with further brokers that take no replicas. */
   public ClusterLoad closing(Set<Integer> ids) {
     SortedMap<Integer, Broker> all = new TreeMap<>(brokers);
-    all.replaceAll(
-        (id, old) ->
-            new Broker(id, old.rack, old.open && !ids.contains(id), old.disks, old.offlinePaths));
+    all.replaceAll((id, old) ->
+        new Broker(id, old.rack, old.open && !ids.contains(id), old.disks, old.offlinePaths));
     return new ClusterLoad(all, partitions);
   }
 
@@ -258,13 +251,12 @@ public record ClusterLoad(
       return this;
     }
     Set<PartitionId> offline = new HashSet<>();
-    partitions.forEach(
-        (id, partition) -> {
-          if (partition.replicas.stream()
-              .anyMatch(broker -> damaged.contains(broker) && diskOf(partition, broker) == null)) {
-            offline.add(id);
-          }
-        });
+    partitions.forEach((id, partition) -> {
+      if (partition.replicas.stream()
+          .anyMatch(broker -> damaged.contains(broker) && diskOf(partition, broker) == null)) {
+        offline.add(id);
+      }
+    });
     return closing(damaged).pinning(offline);
   }
 }

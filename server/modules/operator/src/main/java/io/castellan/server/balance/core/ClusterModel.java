@@ -244,10 +244,9 @@ final class ClusterModel {
           : host.disks.stream()
               .filter(disk -> disk.hasRoom(original.bytes()))
               .min(
-                  Comparator.comparingDouble(
-                      disk ->
-                          (weight[DISK] == 0 ? disk.replicas + 1 : disk.bytes + original.bytes())
-                              / disk.capacity()))
+                  Comparator.comparingDouble(disk ->
+                      (weight[DISK] == 0 ? disk.replicas + 1 : disk.bytes + original.bytes())
+                          / disk.capacity()))
               .orElseThrow();
     }
 

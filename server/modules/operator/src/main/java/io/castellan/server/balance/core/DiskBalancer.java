@@ -52,12 +52,11 @@ final class DiskBalancer {
    */
   Optional<PlannedDisk> underused() {
     return open.stream()
-        .filter(
-            disk ->
-                host.hasSizes()
-                    && disk.roomBytes > 0
-                    && disk.fill() < meanFill() / 2
-                    && isUneven(disk, 1))
+        .filter(disk ->
+            host.hasSizes()
+                && disk.roomBytes > 0
+                && disk.fill() < meanFill() / 2
+                && isUneven(disk, 1))
         .findFirst();
   }
 

@@ -62,9 +62,8 @@ final class FairShares {
   private static void weighByCapacity(List<Host> hosts, double meanBytes) {
     List<Host> known =
         hosts.stream()
-            .filter(
-                host ->
-                    host.hasSizes() && host.broker.disks().stream().noneMatch(Disk::isOnlyVolume))
+            .filter(host ->
+                host.hasSizes() && host.broker.disks().stream().noneMatch(Disk::isOnlyVolume))
             .toList();
     double mean =
         known.stream().mapToDouble(host -> sum(host, PlannedDisk::capacity)).average().orElse(1);

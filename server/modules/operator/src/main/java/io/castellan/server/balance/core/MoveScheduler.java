@@ -72,15 +72,14 @@ public final class MoveScheduler {
     for (ClusterLoad.Partition partition : cluster.partitions().values()) {
       partition
           .locations()
-          .forEach(
-              (id, location) -> {
-                if (location.isMoving()) {
-                  used.add(
-                      id,
-                      requireNonNull(cluster.brokers().get(id)).disk(location.current()),
-                      partition.bytes());
-                }
-              });
+          .forEach((id, location) -> {
+            if (location.isMoving()) {
+              used.add(
+                  id,
+                  requireNonNull(cluster.brokers().get(id)).disk(location.current()),
+                  partition.bytes());
+            }
+          });
     }
     for (Move move : active) {
       ClusterLoad.Partition partition = cluster.partition(move.partition());
@@ -134,11 +133,10 @@ public final class MoveScheduler {
   /** Returns a broker on which a move in progress is going to fill a disk beyond a limit. */
   public Optional<Integer> fullTarget(Move move, double limit) {
     return move.copying().stream()
-        .filter(
-            id -> {
-              Disk disk = receiver(move, id);
-              return disk != null && used.bytes(id, disk) > disk.budgetBytes(limit);
-            })
+        .filter(id -> {
+          Disk disk = receiver(move, id);
+          return disk != null && used.bytes(id, disk) > disk.budgetBytes(limit);
+        })
         .findFirst();
   }
 
@@ -178,12 +176,11 @@ public final class MoveScheduler {
   private boolean hasBandwidth(Move move) {
     ClusterLoad.Partition partition = cluster.partition(move.partition());
     return work(move).stream()
-        .allMatch(
-            work ->
-                work.copies == 0
-                    || (work.copies < MAX_COPIES_PER_BROKER
-                        && (work.bytes + partition.bytes()) / BATCH_SECONDS <= throttle
-                        && work.bytesPerSecond + partition.bytesPerSecond() <= throttle / 2));
+        .allMatch(work ->
+            work.copies == 0
+                || (work.copies < MAX_COPIES_PER_BROKER
+                    && (work.bytes + partition.bytes()) / BATCH_SECONDS <= throttle
+                    && work.bytesPerSecond + partition.bytesPerSecond() <= throttle / 2));
   }
 
   private void add(Move move) {

@@ -106,11 +106,10 @@ final class ReplicaBalancer {
   /** Makes one step with the most unlike partner that allows one. */
   private boolean improve(Host host, int d, double minGap) {
     boolean gives = host.excess[d] > 0;
-    byExcess.sort(
-        (a, b) -> {
-          int order = Double.compare(a.overload(d), b.overload(d));
-          return order == 0 ? Integer.compare(a.id, b.id) : order;
-        });
+    byExcess.sort((a, b) -> {
+      int order = Double.compare(a.overload(d), b.overload(d));
+      return order == 0 ? Integer.compare(a.id, b.id) : order;
+    });
     List<Host> partners = new ArrayList<>(byExcess.size());
     double bound = Math.abs(host.overload(d)) - (minGap + ROUNDING) / host.share;
     for (int i = 0; i < byExcess.size(); i++) {

@@ -146,14 +146,13 @@ final class InputLines implements AutoCloseable {
 
   private CompletableFuture<Integer> readInto(byte[] buffer) {
     var count = new CompletableFuture<Integer>();
-    reader.tryExecute(
-        () -> {
-          try {
-            count.complete(in.read(buffer));
-          } catch (IOException | RuntimeException e) {
-            count.completeExceptionally(e);
-          }
-        });
+    reader.tryExecute(() -> {
+      try {
+        count.complete(in.read(buffer));
+      } catch (IOException | RuntimeException e) {
+        count.completeExceptionally(e);
+      }
+    });
     return count;
   }
 

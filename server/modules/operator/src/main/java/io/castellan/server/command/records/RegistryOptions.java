@@ -90,18 +90,17 @@ final class RegistryOptions {
       cluster(call); // The worker then only reads this object.
       var found = new CompletableFuture<List<String>>();
       var worker = new BoundedWorkerPool("subjects", 1, 1);
-      worker.tryExecute(
-          () -> {
-            try {
-              RegistryConnection own = search(call);
-              found.complete(
-                  Stream.of(topic + "-key", topic + "-value")
-                      .filter(name -> own != null && exists(own.client(), name))
-                      .toList());
-            } catch (OperationException | ConfigException e) {
-              found.complete(List.of());
-            }
-          });
+      worker.tryExecute(() -> {
+        try {
+          RegistryConnection own = search(call);
+          found.complete(
+              Stream.of(topic + "-key", topic + "-value")
+                  .filter(name -> own != null && exists(own.client(), name))
+                  .toList());
+        } catch (OperationException | ConfigException e) {
+          found.complete(List.of());
+        }
+      });
       try {
         subjects =
             ClusterClient.await(

@@ -161,15 +161,14 @@ public final class SchemaCommand {
             }
             schema
                 .references()
-                .forEach(
-                    each ->
-                        terminal.notice(
-                            "It references "
-                                + each.name()
-                                + "="
-                                + each.subject()
-                                + ":"
-                                + each.version()));
+                .forEach(each ->
+                    terminal.notice(
+                        "It references "
+                            + each.name()
+                            + "="
+                            + each.subject()
+                            + ":"
+                            + each.version()));
           });
       return 0;
     }

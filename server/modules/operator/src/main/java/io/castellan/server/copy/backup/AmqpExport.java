@@ -67,11 +67,10 @@ public record AmqpExport(ObjectNode json) {
   public void remove(FedQueue queue) {
     json.withArrayProperty("queues").removeIf(queue.json::equals);
     json.withArrayProperty("bindings")
-        .removeIf(
-            each ->
-                each.path("destination_type").asText().equals("queue")
-                    && each.path("vhost").asText().equals(queue.vhost())
-                    && each.path("destination").asText().equals(queue.name()));
+        .removeIf(each ->
+            each.path("destination_type").asText().equals("queue")
+                && each.path("vhost").asText().equals(queue.vhost())
+                && each.path("destination").asText().equals(queue.name()));
   }
 
   /** Returns the part that creates the streams' topics, and starts no feed or shovel. */
@@ -95,22 +94,17 @@ public record AmqpExport(ObjectNode json) {
 
   private Stream<String> names() {
     return Stream.of("vhosts", "policies", "exchanges", "queues")
-        .flatMap(
-            list ->
-                json.path(list)
-                    .valueStream()
-                    .filter(
-                        each ->
-                            !each.path("name")
-                                .asText()
-                                .startsWith("amq.")) // No import creates these.
-                    .map(
-                        each ->
-                            "%s among the %s%s"
-                                .formatted(
-                                    each.path("name"),
-                                    list,
-                                    each.has("vhost") ? " of vhost " + each.path("vhost") : "")));
+        .flatMap(list ->
+            json.path(list)
+                .valueStream()
+                .filter(each ->
+                    !each.path("name").asText().startsWith("amq.")) // No import creates these.
+                .map(each ->
+                    "%s among the %s%s"
+                        .formatted(
+                            each.path("name"),
+                            list,
+                            each.has("vhost") ? " of vhost " + each.path("vhost") : "")));
   }
 
   private ObjectNode only(String... lists) {

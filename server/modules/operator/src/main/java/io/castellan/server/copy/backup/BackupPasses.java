@@ -210,14 +210,13 @@ final class BackupPasses {
         failed.forEach(failures::onFailure);
       }
       Map<PartitionId, SourceLog> logs = new HashMap<>();
-      found.forEach(
-          (id, log) -> {
-            if (isLeft(id) && passesGap(id, log, failures)) {
-              SourceLog part = partition(id).onOpened(log);
-              long to = followed.contains(id) ? Long.MAX_VALUE : part.stable();
-              logs.put(id, new SourceLog(part.start(), to, part.end(), part.fingerprint()));
-            }
-          });
+      found.forEach((id, log) -> {
+        if (isLeft(id) && passesGap(id, log, failures)) {
+          SourceLog part = partition(id).onOpened(log);
+          long to = followed.contains(id) ? Long.MAX_VALUE : part.stable();
+          logs.put(id, new SourceLog(part.start(), to, part.end(), part.fingerprint()));
+        }
+      });
       return logs;
     }
 

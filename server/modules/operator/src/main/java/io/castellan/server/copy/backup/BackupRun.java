@@ -174,13 +174,12 @@ final class BackupRun {
         .filter(id -> changes.recreated().contains(id.topic()) || hasLatePosition(id))
         .map(PartitionId::topic)
         .distinct()
-        .forEach(
-            name ->
-                flaws.add(
-                    Kind.CUT.of(
-                        name,
-                        "Topic %s was created or extended while the backup fixed its ends, so a restored application may skip records. Repeat the command."
-                            .formatted(name))));
+        .forEach(name ->
+            flaws.add(
+                Kind.CUT.of(
+                    name,
+                    "Topic %s was created or extended while the backup fixed its ends, so a restored application may skip records. Repeat the command."
+                        .formatted(name))));
     return flaws;
   }
 
@@ -197,13 +196,12 @@ final class BackupRun {
         .map(each -> each.getKey().topic())
         .distinct()
         .sorted()
-        .map(
-            name ->
-                (TopicChoice.isRepartition(name) ? Kind.CUT : Kind.GAP)
-                    .of(
-                        name,
-                        "Records of topic %s were deleted faster than the backup read them, so a restored application may skip them. Raise --throttle, or delete them less often."
-                            .formatted(name)))
+        .map(name ->
+            (TopicChoice.isRepartition(name) ? Kind.CUT : Kind.GAP)
+                .of(
+                    name,
+                    "Records of topic %s were deleted faster than the backup read them, so a restored application may skip them. Raise --throttle, or delete them less often."
+                        .formatted(name)))
         .toList();
   }
 

@@ -102,16 +102,11 @@ final class BackupStatusTool implements CopyContext.Action {
       if (manifest != null) {
         long ageMs = nowMs - manifest.timeMs();
         good.next(manifest)
-            .forEach(
-                name ->
-                    found.put(
-                        name,
-                        new TopicStatus(
-                            name,
-                            isFresh.test(ageMs),
-                            manifest.number(),
-                            manifest.timeMs(),
-                            ageMs)));
+            .forEach(name ->
+                found.put(
+                    name,
+                    new TopicStatus(
+                        name, isFresh.test(ageMs), manifest.number(), manifest.timeMs(), ageMs)));
         if (completeMs == null && manifest.finished() && manifest.differences().isEmpty()) {
           completeMs = manifest.timeMs();
         }

@@ -107,19 +107,18 @@ final class BackupTopics {
             .toList();
     restoring.forEach(ready::remove);
     announce(restoring, "%s being restored, and will be backed up once that has finished.");
-    ready.forEach(
-        (name, spec) -> {
-          int known = writer.isReading(name) ? writer.spec(name).partitions() : 0;
-          if (writer.define(name, spec, request.hasPositions().test(name))) {
-            recreated.add(name);
-            changes.recreated.add(name);
-            known = 0;
-          }
-          IntStream.range(known, spec.partitions())
-              .forEach(index -> changes.added.add(new PartitionId(name, index)));
-          failures.remove(name);
-          deleted.remove(name);
-        });
+    ready.forEach((name, spec) -> {
+      int known = writer.isReading(name) ? writer.spec(name).partitions() : 0;
+      if (writer.define(name, spec, request.hasPositions().test(name))) {
+        recreated.add(name);
+        changes.recreated.add(name);
+        known = 0;
+      }
+      IntStream.range(known, spec.partitions())
+          .forEach(index -> changes.added.add(new PartitionId(name, index)));
+      failures.remove(name);
+      deleted.remove(name);
+    });
     announce(
         recreated, "%s new, although the name is not. The earlier backups keep the old records.");
     return changes;
@@ -132,15 +131,14 @@ final class BackupTopics {
     Set<String> missing = new TreeSet<>();
     writer
         .readTopics()
-        .forEach(
-            (name, known) -> {
-              TopicSpec spec = present.get(name);
-              if (spec == null || !spec.hasOrigin(known.origin())) {
-                missing.add(name);
-              } else if (spec.partitions() > known.partitions()) {
-                changed.add(name);
-              }
-            });
+        .forEach((name, known) -> {
+          TopicSpec spec = present.get(name);
+          if (spec == null || !spec.hasOrigin(known.origin())) {
+            missing.add(name);
+          } else if (spec.partitions() > known.partitions()) {
+            changed.add(name);
+          }
+        });
     checkDeleted(missing);
     // Until a backup reads the new topic of a name, a restore has only the earlier one to give.
     deleted.removeIf(name -> present.containsKey(name) && !writer.isRetired(name));
@@ -207,13 +205,11 @@ final class BackupTopics {
               TopicSpec.partitionsOf(idle),
               BackupSource.Bound.HIGH_WATERMARK,
               (id, failure) -> idle.remove(id.topic()))
-          .forEach(
-              (id, end) -> {
-                if (end
-                    != requireNonNull(writer.topics().get(id.topic())).log(id.partition()).end()) {
-                  idle.remove(id.topic());
-                }
-              });
+          .forEach((id, end) -> {
+            if (end != requireNonNull(writer.topics().get(id.topic())).log(id.partition()).end()) {
+              idle.remove(id.topic());
+            }
+          });
       return new TreeSet<>(idle.keySet());
     } catch (ClusterException e) {
       return Set.of();

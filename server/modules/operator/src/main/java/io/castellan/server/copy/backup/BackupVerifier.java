@@ -137,31 +137,28 @@ final class BackupVerifier {
                 BackupManifest.logsOf(manifest.topics()),
                 (extent, range, batches) -> {})
             .losses()
-            .forEach(
-                loss ->
-                    losses.computeIfAbsent(loss, any -> new TreeSet<>()).add(manifest.number()));
+            .forEach(loss ->
+                losses.computeIfAbsent(loss, any -> new TreeSet<>()).add(manifest.number()));
       }
     }
     Map<String, Integer> counts = new TreeMap<>();
-    losses.forEach(
-        (loss, numbers) -> {
-          damage.add(loss.cause());
-          if (counts.merge(loss.id().topic(), 1, Integer::sum) <= Acceptance.MAX_ALIKE) {
-            report.line(
-                "In backup"
-                    + (numbers.size() == 1 ? " " : "s ")
-                    + list(numbers)
-                    + ": "
-                    + loss.difference().text());
-          }
-        });
-    counts.forEach(
-        (topic, total) -> {
-          if (total > Acceptance.MAX_ALIKE) {
-            report.line(
-                "Topic %s lacks %s. castellan restore --dry-run --verbose lists those of a backup."
-                    .formatted(topic, count((long) total - Acceptance.MAX_ALIKE, "further range")));
-          }
-        });
+    losses.forEach((loss, numbers) -> {
+      damage.add(loss.cause());
+      if (counts.merge(loss.id().topic(), 1, Integer::sum) <= Acceptance.MAX_ALIKE) {
+        report.line(
+            "In backup"
+                + (numbers.size() == 1 ? " " : "s ")
+                + list(numbers)
+                + ": "
+                + loss.difference().text());
+      }
+    });
+    counts.forEach((topic, total) -> {
+      if (total > Acceptance.MAX_ALIKE) {
+        report.line(
+            "Topic %s lacks %s. castellan restore --dry-run --verbose lists those of a backup."
+                .formatted(topic, count((long) total - Acceptance.MAX_ALIKE, "further range")));
+      }
+    });
   }
 }

@@ -517,10 +517,9 @@ final class BackupWriter implements AutoCloseable {
     Set<String> retiredBefore = parent == null ? Set.of() : parent.retired();
     Map<String, StoredTopic> after = later.carriedTopics();
     return Stream.concat(before.keySet().stream(), after.keySet().stream())
-        .filter(
-            name ->
-                !Objects.equals(before.get(name), after.get(name))
-                    || retiredBefore.contains(name) != later.retired().contains(name))
+        .filter(name ->
+            !Objects.equals(before.get(name), after.get(name))
+                || retiredBefore.contains(name) != later.retired().contains(name))
         .collect(Collectors.toSet());
   }
 
@@ -532,10 +531,9 @@ final class BackupWriter implements AutoCloseable {
     Map<String, StoredTopic> theirs = other.carriedTopics();
     Set<String> taken = new TreeSet<>(updated);
     taken.removeIf(
-        chosen.or(
-            name ->
-                Objects.equals(topics.get(name), theirs.get(name))
-                    && retired.contains(name) == other.retired().contains(name)));
+        chosen.or(name ->
+            Objects.equals(topics.get(name), theirs.get(name))
+                && retired.contains(name) == other.retired().contains(name)));
     if (taken.isEmpty()) {
       return taken;
     }

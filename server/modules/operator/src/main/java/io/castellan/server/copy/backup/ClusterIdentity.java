@@ -99,11 +99,10 @@ final class ClusterIdentity {
   boolean isEmptied(Map<String, TopicSpec> present, BatchSource source) throws IOException {
     Map<String, StoredTopic> same = new HashMap<>(topics);
     same.entrySet()
-        .removeIf(
-            each -> {
-              TopicSpec topic = present.get(each.getKey());
-              return topic == null || !topic.hasOrigin(each.getValue().spec().origin());
-            });
+        .removeIf(each -> {
+          TopicSpec topic = present.get(each.getKey());
+          return topic == null || !topic.hasOrigin(each.getValue().spec().origin());
+        });
     Map<PartitionId, StoredLog> logs = BackupManifest.logsOf(same);
     logs.values().removeIf(log -> log.end() == 0);
     if (logs.keySet().stream().map(PartitionId::topic).distinct().count() < 2) {

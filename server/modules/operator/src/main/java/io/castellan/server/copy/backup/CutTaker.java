@@ -141,12 +141,11 @@ final class CutTaker {
     while (true) {
       long waitedMs = clock.monotonicMs() - beganAtMs;
       offsets(open.keySet(), Bound.LAST_STABLE)
-          .forEach(
-              (id, stable) -> {
-                if (settles(id, stable, requireNonNull(open.get(id)), waitedMs)) {
-                  open.remove(id);
-                }
-              });
+          .forEach((id, stable) -> {
+            if (settles(id, stable, requireNonNull(open.get(id)), waitedMs)) {
+              open.remove(id);
+            }
+          });
       open.keySet().retainAll(partitions.all().keySet());
       if (open.isEmpty()) {
         return;
@@ -196,12 +195,11 @@ final class CutTaker {
       partitions.dropDeleted(
           failures.keySet().stream().map(PartitionId::topic).collect(Collectors.toSet()));
       boolean isLate = clock.monotonicMs() >= deadlineMs;
-      failures.forEach(
-          (id, failure) -> {
-            if (isLate || !failure.error().isRetriable()) {
-              partitions.drop(id, failure);
-            }
-          });
+      failures.forEach((id, failure) -> {
+        if (isLate || !failure.error().isRetriable()) {
+          partitions.drop(id, failure);
+        }
+      });
       if (failures.keySet().stream().anyMatch(partitions.all()::containsKey)) {
         source.pause();
       }
@@ -216,13 +214,11 @@ final class CutTaker {
   List<Difference> differences() {
     return heldBack.entrySet().stream()
         .filter(each -> partitions.all().containsKey(each.getKey()))
-        .map(
-            each ->
-                Kind.RECORDS.of(
-                    each.getKey().topic(),
-                    "An open transaction holds back offsets %d to %d of %s, so a restored application may skip them. Raise --wait, or see castellan transaction list."
-                        .formatted(
-                            each.getValue().from(), each.getValue().to() - 1, each.getKey())))
+        .map(each ->
+            Kind.RECORDS.of(
+                each.getKey().topic(),
+                "An open transaction holds back offsets %d to %d of %s, so a restored application may skip them. Raise --wait, or see castellan transaction list."
+                    .formatted(each.getValue().from(), each.getValue().to() - 1, each.getKey())))
         .toList();
   }
 }

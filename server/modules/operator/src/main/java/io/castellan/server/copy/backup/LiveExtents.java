@@ -106,11 +106,10 @@ final class LiveExtents {
   long sizeOf(List<Extent> extents) {
     return (long)
         extents.stream()
-            .mapToDouble(
-                each ->
-                    (double) each.blob().length()
-                        * (each.to() - startOf(each))
-                        / (each.to() - each.from()))
+            .mapToDouble(each ->
+                (double) each.blob().length()
+                    * (each.to() - startOf(each))
+                    / (each.to() - each.from()))
             .sum();
   }
 

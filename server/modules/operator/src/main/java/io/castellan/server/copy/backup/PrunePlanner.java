@@ -215,11 +215,10 @@ final class PrunePlanner {
 
     garbage.forEach(data::remove);
     return store.list(BackupKeys.DAMAGE).stream()
-        .filter(
-            note -> {
-              String key = note.substring(BackupKeys.DAMAGE.length());
-              return !needed.contains(key) && !data.containsKey(key);
-            })
+        .filter(note -> {
+          String key = note.substring(BackupKeys.DAMAGE.length());
+          return !needed.contains(key) && !data.containsKey(key);
+        })
         .toList();
   }
 

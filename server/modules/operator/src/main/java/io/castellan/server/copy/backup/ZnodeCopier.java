@@ -125,14 +125,12 @@ public final class ZnodeCopier {
         unsaved.add(znode);
         size += znode.path.length() + (znode.data == null ? 0L : znode.data.length);
       }
-      next.removeIf(
-          path ->
-              (path.equals("/zookeeper") && !hasChroot)
-                  || kafkaRoots.stream()
-                      .anyMatch(
-                          root ->
-                              path.startsWith(root)
-                                  && KAFKA.matcher(path.substring(root.length())).matches()));
+      next.removeIf(path ->
+          (path.equals("/zookeeper") && !hasChroot)
+              || kafkaRoots.stream()
+                  .anyMatch(root ->
+                      path.startsWith(root)
+                          && KAFKA.matcher(path.substring(root.length())).matches()));
       RequestBatches.of(next, ZNODES_IN_FLIGHT).forEach(pending::push);
       if (size >= BLOB_BYTES || pending.isEmpty()) {
         blobs.add(
@@ -187,38 +185,36 @@ public final class ZnodeCopier {
     Map<String, GetChildren.Response> children =
         calls.call(paths, (path, done) -> zk.getChildren(path, false, done));
     List<Znode> znodes = new ArrayList<>();
-    data.forEach(
-        (path, znode) -> {
-          GetAcl.Response acl = acls.get(path);
-          GetChildren.Response names = children.get(path);
-          if (acl == null || names == null || znode.stat().ephemeralOwner() != 0) {
-            return;
-          }
-          // Without ADMIN, a digest is masked, and nobody could use the restored znode.
-          if (acl.acl().stream()
-              .anyMatch(
-                  entry ->
-                      entry.id().scheme().equals("digest") && entry.id().id().endsWith(":x"))) {
-            throw failure(path, KeeperError.NO_AUTH);
-          }
-          String parent = path.equals("/") ? "" : path;
-          if (names.children().containsAll(List.of("brokers", "controller_epoch"))) {
-            kafkaRoots.add(parent);
-          }
-          names.children().forEach(name -> next.add(parent + "/" + name));
-          // Ten digits may also be a time. A sequence number is at most the counter, and what has
-          // been created since that was read.
-          long bound = creations(acl.stat()) + names.children().size();
-          long highest =
-              names.children().stream()
-                  .map(SEQUENTIAL::matcher)
-                  .filter(Matcher::matches)
-                  .mapToLong(name -> Long.parseLong(name.group(1)))
-                  .filter(sequence -> sequence <= bound)
-                  .max()
-                  .orElse(-1);
-          znodes.add(new Znode(path, znode.data(), acl.acl(), highest + 1));
-        });
+    data.forEach((path, znode) -> {
+      GetAcl.Response acl = acls.get(path);
+      GetChildren.Response names = children.get(path);
+      if (acl == null || names == null || znode.stat().ephemeralOwner() != 0) {
+        return;
+      }
+      // Without ADMIN, a digest is masked, and nobody could use the restored znode.
+      if (acl.acl().stream()
+          .anyMatch(
+              entry -> entry.id().scheme().equals("digest") && entry.id().id().endsWith(":x"))) {
+        throw failure(path, KeeperError.NO_AUTH);
+      }
+      String parent = path.equals("/") ? "" : path;
+      if (names.children().containsAll(List.of("brokers", "controller_epoch"))) {
+        kafkaRoots.add(parent);
+      }
+      names.children().forEach(name -> next.add(parent + "/" + name));
+      // Ten digits may also be a time. A sequence number is at most the counter, and what has
+      // been created since that was read.
+      long bound = creations(acl.stat()) + names.children().size();
+      long highest =
+          names.children().stream()
+              .map(SEQUENTIAL::matcher)
+              .filter(Matcher::matches)
+              .mapToLong(name -> Long.parseLong(name.group(1)))
+              .filter(sequence -> sequence <= bound)
+              .max()
+              .orElse(-1);
+      znodes.add(new Znode(path, znode.data(), acl.acl(), highest + 1));
+    });
     return znodes;
   }
 
@@ -245,17 +241,15 @@ public final class ZnodeCopier {
             .filter(znode -> znode.nextSequence > 0)
             .forEach(znode -> counters.put(znode.path, znode.nextSequence));
         data(List.copyOf(missing.keySet()))
-            .forEach(
-                (path, present) -> {
-                  if (!Arrays.equals(
-                          orEmpty(present.data()),
-                          orEmpty(requireNonNull(missing.remove(path)).data))
-                      && !path.equals("/")) {
-                    others.add(
-                        Kind.ZNODES.of(
-                            "Znode " + path + " exists with other data, and is left alone."));
-                  }
-                });
+            .forEach((path, present) -> {
+              if (!Arrays.equals(
+                      orEmpty(present.data()), orEmpty(requireNonNull(missing.remove(path)).data))
+                  && !path.equals("/")) {
+                others.add(
+                    Kind.ZNODES.of(
+                        "Znode " + path + " exists with other data, and is left alone."));
+              }
+            });
         created +=
             calls
                 .<Create.Response>call(

@@ -103,10 +103,9 @@ public final class CopiedConfig {
           limit(wanted) < limit(current);
       case "cleanup.policy" ->
           Stream.of("compact", "delete")
-              .anyMatch(
-                  policy ->
-                      String.valueOf(wanted).contains(policy)
-                          && !String.valueOf(current).contains(policy));
+              .anyMatch(policy ->
+                  String.valueOf(wanted).contains(policy)
+                      && !String.valueOf(current).contains(policy));
       case "remote.storage.enable" -> Boolean.parseBoolean(current);
       default -> false;
     };

@@ -35,12 +35,11 @@ public final class TopicAcls {
   public static List<AclCreation> withoutOtherTopics(
       List<AclCreation> acls, Predicate<String> chosen) {
     return acls.stream()
-        .filter(
-            acl ->
-                !isForTopics(acl)
-                    || acl.resourcePatternType() != LITERAL
-                    || acl.resourceName().equals("*")
-                    || chosen.test(acl.resourceName()))
+        .filter(acl ->
+            !isForTopics(acl)
+                || acl.resourcePatternType() != LITERAL
+                || acl.resourceName().equals("*")
+                || chosen.test(acl.resourceName()))
         .toList();
   }
 
@@ -60,21 +59,19 @@ public final class TopicAcls {
             Stream.of("*"),
             IntStream.rangeClosed(1, topic.length()).mapToObj(length -> topic.substring(0, length)))
         .flatMap(name -> byName.getOrDefault(name, List.of()).stream())
-        .filter(
-            acl ->
-                acl.resourcePatternType() == LITERAL
-                    ? acl.resourceName().equals(topic) || acl.resourceName().equals("*")
-                    : topic.startsWith(acl.resourceName()))
-        .map(
-            acl ->
-                new AclCreation(
-                    TOPIC,
-                    newName,
-                    LITERAL,
-                    acl.principal(),
-                    acl.host(),
-                    acl.operation(),
-                    acl.permissionType()))
+        .filter(acl ->
+            acl.resourcePatternType() == LITERAL
+                ? acl.resourceName().equals(topic) || acl.resourceName().equals("*")
+                : topic.startsWith(acl.resourceName()))
+        .map(acl ->
+            new AclCreation(
+                TOPIC,
+                newName,
+                LITERAL,
+                acl.principal(),
+                acl.host(),
+                acl.operation(),
+                acl.permissionType()))
         .distinct()
         .toList();
   }

@@ -50,10 +50,9 @@ public record TopicSpec(String origin, int partitions, int replicas, Map<String,
 
   public static List<PartitionId> partitionsOf(Map<String, TopicSpec> topics) {
     List<PartitionId> ids = new ArrayList<>();
-    topics.forEach(
-        (name, topic) ->
-            IntStream.range(0, topic.partitions)
-                .forEach(index -> ids.add(new PartitionId(name, index))));
+    topics.forEach((name, topic) ->
+        IntStream.range(0, topic.partitions)
+            .forEach(index -> ids.add(new PartitionId(name, index))));
     return ids;
   }
 }

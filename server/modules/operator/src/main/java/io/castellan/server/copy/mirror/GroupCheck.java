@@ -32,27 +32,26 @@ final class GroupCheck {
         .groups
         .within(ends)
         .offsets()
-        .forEach(
-            (group, commits) -> {
-              Map<PartitionId, Long> there = GroupSnapshot.byPartition(present.get(group));
-              for (Commit commit : commits) {
-                if (source.active.contains(group)
-                    && commit.offset() < requireNonNull(ends.get(commit.id()))) {
-                  found.add(
-                      Kind.GROUP.of(
-                          group,
-                          "Group %s still has members in the source, and records of %s left to read."
-                              .formatted(group, commit.topic())));
-                } else if (target.active.contains(group)
-                    && there.getOrDefault(commit.id(), -1L) < commit.offset()) {
-                  found.add(
-                      Kind.GROUP.of(
-                          group,
-                          "Group %s has members in the target, so its offsets of %s cannot be copied. Stop them for the promotion."
-                              .formatted(group, commit.topic())));
-                }
-              }
-            });
+        .forEach((group, commits) -> {
+          Map<PartitionId, Long> there = GroupSnapshot.byPartition(present.get(group));
+          for (Commit commit : commits) {
+            if (source.active.contains(group)
+                && commit.offset() < requireNonNull(ends.get(commit.id()))) {
+              found.add(
+                  Kind.GROUP.of(
+                      group,
+                      "Group %s still has members in the source, and records of %s left to read."
+                          .formatted(group, commit.topic())));
+            } else if (target.active.contains(group)
+                && there.getOrDefault(commit.id(), -1L) < commit.offset()) {
+              found.add(
+                  Kind.GROUP.of(
+                      group,
+                      "Group %s has members in the target, so its offsets of %s cannot be copied. Stop them for the promotion."
+                          .formatted(group, commit.topic())));
+            }
+          }
+        });
     return found;
   }
 }

@@ -142,15 +142,14 @@ final class GroupFollower {
     Map<String, TopicSpec> followed = mirror.followed().get();
     Map<PartitionId, Long> ends = new HashMap<>(mirror.copier().ends());
     ends.keySet()
-        .removeIf(
-            id -> {
-              TopicSpec then = progress.topics.get(id.topic());
-              TopicSpec now = followed.get(id.topic());
-              return then == null
-                  || now == null
-                  || !now.hasOrigin(then.origin())
-                  || moved.contains(id.topic());
-            });
+        .removeIf(id -> {
+          TopicSpec then = progress.topics.get(id.topic());
+          TopicSpec now = followed.get(id.topic());
+          return then == null
+              || now == null
+              || !now.hasOrigin(then.origin())
+              || moved.contains(id.topic());
+        });
     offsets
         .write(progress.groups.commits(), ends, false)
         .forEach(each -> failures.add(each.getMessage()));
@@ -174,10 +173,9 @@ final class GroupFollower {
     purged.keySet().removeIf(name -> !TopicChoice.isRepartition(name));
     purged
         .values()
-        .removeIf(
-            topic ->
-                CopiedConfig.retentionMs(topic.config()) < Long.MAX_VALUE
-                    || !"delete".equals(topic.config().get("cleanup.policy")));
+        .removeIf(topic ->
+            CopiedConfig.retentionMs(topic.config()) < Long.MAX_VALUE
+                || !"delete".equals(topic.config().get("cleanup.policy")));
     ClusterLogs logs = new ClusterLogs(source, "source");
     PartitionFailures leftToCopier = (id, e) -> {};
     return logs.offsets(
@@ -198,22 +196,20 @@ final class GroupFollower {
         .removeIf(
             start -> start.getValue() <= present.getOrDefault(start.getKey(), Long.MAX_VALUE));
     logs.byLeader(starts.keySet())
-        .forEach(
-            (broker, led) -> {
-              Map<PartitionId, Long> own = new HashMap<>(starts);
-              own.keySet().retainAll(Set.copyOf(led));
-              target
-                  .send(broker, PartitionCalls.deleteRecords(own, ClusterClient.ADMIN_TIMEOUT_MS))
-                  .forEach(
-                      (id, error) -> {
-                        if (error.failed()) {
-                          report.notice(
-                              error.describe(
-                                  "delete the consumed records of "
-                                      + id.topic()
-                                      + " in the target, which needs Delete on the topic"));
-                        }
-                      });
-            });
+        .forEach((broker, led) -> {
+          Map<PartitionId, Long> own = new HashMap<>(starts);
+          own.keySet().retainAll(Set.copyOf(led));
+          target
+              .send(broker, PartitionCalls.deleteRecords(own, ClusterClient.ADMIN_TIMEOUT_MS))
+              .forEach((id, error) -> {
+                if (error.failed()) {
+                  report.notice(
+                      error.describe(
+                          "delete the consumed records of "
+                              + id.topic()
+                              + " in the target, which needs Delete on the topic"));
+                }
+              });
+        });
   }
 }

@@ -37,10 +37,9 @@ final class HeldGroups {
     reader.unread().stream()
         .filter(each -> each.is(Kind.UNREAD))
         .findFirst()
-        .ifPresent(
-            unread -> {
-              throw ClusterException.unavailable(unread.text());
-            });
+        .ifPresent(unread -> {
+          throw ClusterException.unavailable(unread.text());
+        });
     Set<PartitionId> ids =
         source.inTopics(topics::contains).offsets().values().stream()
             .flatMap(List::stream)
@@ -50,21 +49,19 @@ final class HeldGroups {
     PartitionFailures leftOut = (id, e) -> {};
     Map<PartitionId, Long> starts =
         logs.offsets(logs.locate(ids, leftOut), TopicCalls.EARLIEST, false, leftOut);
-    return source.map(
-        (group, commit) -> {
-          if (!topics.contains(commit.topic())) {
-            return commit;
-          }
-          Long start = starts.get(commit.id());
-          if (start == null) {
-            return null;
-          }
-          long limit =
-              Math.max(
-                  start, present.getOrDefault(group, Map.of()).getOrDefault(commit.id(), start));
-          return commit.offset() <= limit
-              ? commit
-              : new Commit(commit.topic(), commit.partition(), limit, "");
-        });
+    return source.map((group, commit) -> {
+      if (!topics.contains(commit.topic())) {
+        return commit;
+      }
+      Long start = starts.get(commit.id());
+      if (start == null) {
+        return null;
+      }
+      long limit =
+          Math.max(start, present.getOrDefault(group, Map.of()).getOrDefault(commit.id(), start));
+      return commit.offset() <= limit
+          ? commit
+          : new Commit(commit.topic(), commit.partition(), limit, "");
+    });
   }
 }

@@ -46,16 +46,14 @@ final class KeyCheck {
   List<Difference> run(Map<String, TopicSpec> topics, Acceptance acceptance, CopyReport report) {
     List<Difference> found = new ArrayList<>();
     Map<String, TopicSpec> compacted = new TreeMap<>();
-    topics.forEach(
-        (name, topic) -> {
-          Difference skipped =
-              Kind.KEYS.of(name, "The keys of topic " + name + " were not compared.");
-          if (hasPolicy(topic, "compact") && acceptance.accepts(skipped)) {
-            found.add(skipped);
-          } else if (hasPolicy(topic, "compact")) {
-            compacted.put(name, topic);
-          }
-        });
+    topics.forEach((name, topic) -> {
+      Difference skipped = Kind.KEYS.of(name, "The keys of topic " + name + " were not compared.");
+      if (hasPolicy(topic, "compact") && acceptance.accepts(skipped)) {
+        found.add(skipped);
+      } else if (hasPolicy(topic, "compact")) {
+        compacted.put(name, topic);
+      }
+    });
     if (!compacted.isEmpty()) {
       report.line(
           "Reading "
@@ -74,16 +72,14 @@ final class KeyCheck {
     Executor threads = BlockingTaskThreadPools.pool("mirror-keys", THREADS);
     List<CompletableFuture<Optional<Difference>>> results = new ArrayList<>();
     new TreeMap<>(ends)
-        .forEach(
-            (id, end) -> {
-              boolean expires = hasPolicy(requireNonNull(topics.get(id.topic())), "delete");
-              long copyEnd = requireNonNull(copies.get(id)).to();
-              if (copyEnd > 0) {
-                results.add(
-                    CompletableFuture.supplyAsync(
-                        () -> compare(id, copyEnd, end, expires), threads));
-              }
-            });
+        .forEach((id, end) -> {
+          boolean expires = hasPolicy(requireNonNull(topics.get(id.topic())), "delete");
+          long copyEnd = requireNonNull(copies.get(id)).to();
+          if (copyEnd > 0) {
+            results.add(
+                CompletableFuture.supplyAsync(() -> compare(id, copyEnd, end, expires), threads));
+          }
+        });
     results.forEach(result -> ClusterClient.await(result).ifPresent(found::add));
   }
 

@@ -287,18 +287,16 @@ final class Mirror {
     ClusterTopics found = describeSource();
     Map<String, TopicSpec> wanted = found.topics();
     Stream.concat(followed.keySet().stream(), options.topics.named().stream())
-        .filter(
-            name ->
-                !wanted.containsKey(name)
-                    && !found.failures().containsKey(name)
-                    && !promoted.contains(name))
-        .forEach(
-            name ->
-                report.notice(
-                    "The source has no topic "
-                        + name
-                        + " that this user may describe."
-                        + (followed.containsKey(name) ? " Its copy stays." : "")));
+        .filter(name ->
+            !wanted.containsKey(name)
+                && !found.failures().containsKey(name)
+                && !promoted.contains(name))
+        .forEach(name ->
+            report.notice(
+                "The source has no topic "
+                    + name
+                    + " that this user may describe."
+                    + (followed.containsKey(name) ? " Its copy stays." : "")));
     targetTopics.check(wanted);
     List<String> released = wanted.keySet().stream().filter(targetTopics::isPromoted).toList();
     Map<String, String> refusals = new TreeMap<>(targetTopics.apply(wanted));
@@ -322,10 +320,9 @@ final class Mirror {
     // A cursor must not speak for a later topic of the same name.
     Map<String, TopicSpec> same = new TreeMap<>(followed);
     same.entrySet()
-        .removeIf(
-            each ->
-                !each.getValue()
-                    .hasOrigin(topics.getOrDefault(each.getKey(), each.getValue()).origin()));
+        .removeIf(each ->
+            !each.getValue()
+                .hasOrigin(topics.getOrDefault(each.getKey(), each.getValue()).origin()));
     if (same.size() < followed.size()) {
       copier.assign(TopicSpec.partitionsOf(same));
     }

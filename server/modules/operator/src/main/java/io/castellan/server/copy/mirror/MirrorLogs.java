@@ -44,9 +44,8 @@ record MirrorLogs(
     ClusterLogs logs = new ClusterLogs(source, "source");
     PartitionFailures staysUnknown = (id, e) -> {};
     logs.ends(logs.locate(ends.keySet(), staysUnknown), staysUnknown)
-        .forEach(
-            (id, offset) ->
-                ends.computeIfPresent(id, (same, end) -> new SourceEnd(end.origin(), offset)));
+        .forEach((id, offset) ->
+            ends.computeIfPresent(id, (same, end) -> new SourceEnd(end.origin(), offset)));
     return ends;
   }
 

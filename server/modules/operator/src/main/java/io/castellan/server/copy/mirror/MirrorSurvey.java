@@ -109,14 +109,13 @@ final class MirrorSurvey {
       groups = GroupSnapshot.NONE;
       differences.add(
           Kind.UNREAD.of("source", "Cannot compare with the source. " + e.getMessage()));
-      ends.forEach(
-          (id, end) ->
-              differences.add(
-                  about(
-                      id,
-                      Kind.UNREAD.of(
-                          "source",
-                          id + " lacks whatever the source has from offset " + end + " on."))));
+      ends.forEach((id, end) ->
+          differences.add(
+              about(
+                  id,
+                  Kind.UNREAD.of(
+                      "source",
+                      id + " lacks whatever the source has from offset " + end + " on."))));
     }
     return this;
   }
@@ -232,12 +231,11 @@ final class MirrorSurvey {
         targetLogs.ranges(TopicSpec.partitionsOf(mirrored), failures);
     sourceLogs
         .ranges(logs.keySet(), failures)
-        .forEach(
-            (id, range) -> {
-              if (requireNonNull(logs.get(id)).to() < range.to()) {
-                differences.add(Kind.SCHEMAS.of("The target lacks the source's newest schemas."));
-              }
-            });
+        .forEach((id, range) -> {
+          if (requireNonNull(logs.get(id)).to() < range.to()) {
+            differences.add(Kind.SCHEMAS.of("The target lacks the source's newest schemas."));
+          }
+        });
   }
 
   /** Returns the sources of the copies, with the configs that the copies should have. */
@@ -247,31 +245,27 @@ final class MirrorSurvey {
     Stream.concat(
             copies.keySet().stream(), choice.named().stream().filter(choice.filter(name -> false)))
         .filter(name -> !found.topics().containsKey(name) && !found.failures().containsKey(name))
-        .forEach(
-            name ->
-                differences.add(
-                    Kind.TOPIC.of(
-                        name,
-                        "The source has no topic " + name + " that this user may describe.")));
-    Map<String, TopicSpec> originals = new TreeMap<>();
-    copies.forEach(
-        (name, copy) -> {
-          TopicSpec original = found.topics().get(name);
-          if (original != null && original.hasOrigin(String.valueOf(copy.copyOf()))) {
-            sources.put(name, original);
-            originals.put(
-                name,
-                CopiedConfig.expected(
-                    name, original, overrides, copy.replicas(), differences::add));
-          } else if (original != null) {
-            incomplete.add(name);
+        .forEach(name ->
             differences.add(
                 Kind.TOPIC.of(
-                    name,
-                    "Topic %s is a copy of %s, but the source has %s. Delete the target's topic to copy it again."
-                        .formatted(name, copy.copyOf(), original.origin())));
-          }
-        });
+                    name, "The source has no topic " + name + " that this user may describe.")));
+    Map<String, TopicSpec> originals = new TreeMap<>();
+    copies.forEach((name, copy) -> {
+      TopicSpec original = found.topics().get(name);
+      if (original != null && original.hasOrigin(String.valueOf(copy.copyOf()))) {
+        sources.put(name, original);
+        originals.put(
+            name,
+            CopiedConfig.expected(name, original, overrides, copy.replicas(), differences::add));
+      } else if (original != null) {
+        incomplete.add(name);
+        differences.add(
+            Kind.TOPIC.of(
+                name,
+                "Topic %s is a copy of %s, but the source has %s. Delete the target's topic to copy it again."
+                    .formatted(name, copy.copyOf(), original.origin())));
+      }
+    });
     return originals;
   }
 
@@ -285,51 +279,48 @@ final class MirrorSurvey {
         sourceLogs.offsets(ranges.keySet(), TopicCalls.LATEST, true, failures);
     Map<PartitionId, Long> last = new HashMap<>(ends);
     last.entrySet()
-        .removeIf(
-            end ->
-                !ranges.containsKey(end.getKey())
-                    || end.getValue() == 0
-                    || end.getValue() > requireNonNull(ranges.get(end.getKey())).to());
+        .removeIf(end ->
+            !ranges.containsKey(end.getKey())
+                || end.getValue() == 0
+                || end.getValue() > requireNonNull(ranges.get(end.getKey())).to());
     Set<PartitionId> diverged = diverged(last);
     TopicSpec.partitionsOf(originals).stream()
-        .filter(
-            id ->
-                !ranges.containsKey(id)
-                    || diverged.contains(id)
-                    || requireNonNull(logs.get(id)).to() != requireNonNull(ranges.get(id)).to())
+        .filter(id ->
+            !ranges.containsKey(id)
+                || diverged.contains(id)
+                || requireNonNull(logs.get(id)).to() != requireNonNull(ranges.get(id)).to())
         .forEach(id -> incomplete.add(id.topic()));
     Map<PartitionId, OffsetRange> wanted = new HashMap<>();
-    ranges.forEach(
-        (id, range) -> {
-          OffsetRange copy = requireNonNull(logs.get(id));
-          if (diverged.contains(id) || copy.to() > range.to()) {
-            differences.add(
-                Kind.RECORDS.of(
-                    id.topic(),
-                    "%s: the source does not have the copy's record at offset %d, so it was truncated or recreated."
-                        .formatted(id, copy.to() - 1)));
-            return;
-          }
-          long from =
-              copy.from() > range.from()
-                  ? firstRetained(id, requireNonNull(originals.get(id.topic())), range, copy)
-                  : range.from();
-          long open = stable.getOrDefault(id, range.to());
-          boolean isHeldBack = open < range.to() && copy.to() < range.to();
-          if (isHeldBack) {
-            differences.add(
-                Kind.RECORDS.of(
-                    id.topic(),
-                    "%s lacks offsets %d to %d. A transaction is open at offset %d."
-                        .formatted(id, copy.to(), range.to() - 1, open)));
-          }
-          // What the source has deleted meanwhile is missing too.
-          wanted.put(
-              id,
-              new OffsetRange(
-                  copy.to() == 0 ? from : Math.min(from, copy.to()),
-                  isHeldBack ? copy.to() : range.to()));
-        });
+    ranges.forEach((id, range) -> {
+      OffsetRange copy = requireNonNull(logs.get(id));
+      if (diverged.contains(id) || copy.to() > range.to()) {
+        differences.add(
+            Kind.RECORDS.of(
+                id.topic(),
+                "%s: the source does not have the copy's record at offset %d, so it was truncated or recreated."
+                    .formatted(id, copy.to() - 1)));
+        return;
+      }
+      long from =
+          copy.from() > range.from()
+              ? firstRetained(id, requireNonNull(originals.get(id.topic())), range, copy)
+              : range.from();
+      long open = stable.getOrDefault(id, range.to());
+      boolean isHeldBack = open < range.to() && copy.to() < range.to();
+      if (isHeldBack) {
+        differences.add(
+            Kind.RECORDS.of(
+                id.topic(),
+                "%s lacks offsets %d to %d. A transaction is open at offset %d."
+                    .formatted(id, copy.to(), range.to() - 1, open)));
+      }
+      // What the source has deleted meanwhile is missing too.
+      wanted.put(
+          id,
+          new OffsetRange(
+              copy.to() == 0 ? from : Math.min(from, copy.to()),
+              isHeldBack ? copy.to() : range.to()));
+    });
     return wanted;
   }
 
@@ -350,10 +341,9 @@ final class MirrorSurvey {
     Map<PartitionId, Long> own = sourceLogs.fingerprints(offsets, failures);
     theirs.values().removeIf(fingerprint -> fingerprint == CopyTail.UNKNOWN);
     own.entrySet()
-        .removeIf(
-            each ->
-                each.getValue() == CopyTail.UNKNOWN
-                    || each.getValue().equals(theirs.getOrDefault(each.getKey(), each.getValue())));
+        .removeIf(each ->
+            each.getValue() == CopyTail.UNKNOWN
+                || each.getValue().equals(theirs.getOrDefault(each.getKey(), each.getValue())));
     return own.keySet();
   }
 
@@ -364,28 +354,26 @@ final class MirrorSurvey {
   private void checkUncopied(Map<String, TopicSpec> topics) {
     Map<String, TopicSpec> ordinary = new TreeMap<>();
     Set<String> lacking = new TreeSet<>();
-    topics.forEach(
-        (name, topic) -> {
-          TopicSpec there = present.topics().get(name);
-          if (there != null && there.copyOf() == null && there.partitions() >= topic.partitions()) {
-            ordinary.put(name, topic);
-          } else if (!copies.containsKey(name)) {
-            lacking.add(name);
-          }
-        });
+    topics.forEach((name, topic) -> {
+      TopicSpec there = present.topics().get(name);
+      if (there != null && there.copyOf() == null && there.partitions() >= topic.partitions()) {
+        ordinary.put(name, topic);
+      } else if (!copies.containsKey(name)) {
+        lacking.add(name);
+      }
+    });
     List<PartitionId> ids = TopicSpec.partitionsOf(ordinary);
     Map<PartitionId, OffsetRange> logs = targetLogs.ranges(ids, failures);
     Map<PartitionId, Long> last = new HashMap<>();
     sourceLogs
         .ranges(logs.keySet(), failures)
-        .forEach(
-            (id, range) -> {
-              if (requireNonNull(logs.get(id)).to() < range.to()) {
-                lacking.add(id.topic());
-              } else if (range.from() < range.to()) {
-                last.put(id, range.to());
-              }
-            });
+        .forEach((id, range) -> {
+          if (requireNonNull(logs.get(id)).to() < range.to()) {
+            lacking.add(id.topic());
+          } else if (range.from() < range.to()) {
+            last.put(id, range.to());
+          }
+        });
     diverged(last).forEach(id -> lacking.add(id.topic()));
     // A registry creates its topic before it has a schema.
     var schemas = new PartitionId(TopicChoice.SCHEMAS, 0);

@@ -127,9 +127,8 @@ final class PositionGate<T> {
         .entrySet()
         .removeIf(
             each -> !requireNonNull(now.get(each.getKey())).origin.equals(each.getValue().origin));
-    awaited.replaceAll(
-        (id, end) ->
-            new SourceEnd(end.origin, Math.min(end.offset, requireNonNull(now.get(id)).offset)));
+    awaited.replaceAll((id, end) ->
+        new SourceEnd(end.origin, Math.min(end.offset, requireNonNull(now.get(id)).offset)));
   }
 
   SortedSet<String> awaitedTopics() {

@@ -74,14 +74,13 @@ final class PositionTopics implements BatchSource {
       Map<PartitionId, OffsetRange> wanted, PartitionFailures failures)
       throws IOException, InterruptedException {
     Map<PartitionId, OffsetRange> allowed = new HashMap<>();
-    wanted.forEach(
-        (id, range) -> {
-          if (roleOf(id.topic()) == Role.OUTPUT) {
-            allowed.put(id, range);
-          } else if (range.from() < limitOf(id)) {
-            allowed.put(id, new OffsetRange(range.from(), limitOf(id)));
-          }
-        });
+    wanted.forEach((id, range) -> {
+      if (roleOf(id.topic()) == Role.OUTPUT) {
+        allowed.put(id, range);
+      } else if (range.from() < limitOf(id)) {
+        allowed.put(id, new OffsetRange(range.from(), limitOf(id)));
+      }
+    });
     if (allowed.isEmpty()) {
       TimeUnit.MILLISECONDS.sleep(IDLE_MS);
       return Map.of();
@@ -145,12 +144,11 @@ final class PositionTopics implements BatchSource {
             TopicCalls.LATEST,
             true,
             leftToCopier)
-        .forEach(
-            (id, stable) -> {
-              if (stable != limitOf(id)) {
-                moved.put(id, new Limit(requireNonNull(topics.get(id.topic())).origin(), stable));
-              }
-            });
+        .forEach((id, stable) -> {
+          if (stable != limitOf(id)) {
+            moved.put(id, new Limit(requireNonNull(topics.get(id.topic())).origin(), stable));
+          }
+        });
     return moved.isEmpty() ? null : moved;
   }
 }

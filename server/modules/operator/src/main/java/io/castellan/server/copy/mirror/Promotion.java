@@ -235,11 +235,10 @@ final class Promotion {
   /** Returns the incomplete topics that {@code --accept} gives up, or the others. */
   private Set<String> missingOutput(MirrorSurvey survey, boolean isGivenUp) {
     Set<String> topics = new TreeSet<>(survey.incomplete);
-    topics.removeIf(
-        name ->
-            isGivenUp
-                != Stream.of(Kind.RECORDS, Kind.TOPIC)
-                    .anyMatch(kind -> acceptance.isNamed(kind.of(name, ""))));
+    topics.removeIf(name ->
+        isGivenUp
+            != Stream.of(Kind.RECORDS, Kind.TOPIC)
+                .anyMatch(kind -> acceptance.isNamed(kind.of(name, ""))));
     return topics;
   }
 
@@ -252,13 +251,12 @@ final class Promotion {
     survey
         .groups
         .offsets()
-        .forEach(
-            (group, commits) -> {
-              Set<String> inputs = commits.stream().map(Commit::topic).collect(Collectors.toSet());
-              if (!topics.isEmpty() && !(inputs.size() == 1 && inputs.equals(topics))) {
-                groups.add(group);
-              }
-            });
+        .forEach((group, commits) -> {
+          Set<String> inputs = commits.stream().map(Commit::topic).collect(Collectors.toSet());
+          if (!topics.isEmpty() && !(inputs.size() == 1 && inputs.equals(topics))) {
+            groups.add(group);
+          }
+        });
     return groups;
   }
 
@@ -358,32 +356,29 @@ final class Promotion {
     boolean accepted = acceptance.settle(summary.fold(survey.differences, survey::topicOf), report);
     List<Difference> open = acceptance.unaccepted(survey.differences);
     new TreeMap<>(ADVICE)
-        .forEach(
-            (kind, advice) -> {
-              if (open.stream().anyMatch(each -> each.is(kind))) {
-                report.line(advice);
-              }
-            });
+        .forEach((kind, advice) -> {
+          if (open.stream().anyMatch(each -> each.is(kind))) {
+            report.line(advice);
+          }
+        });
     return accepted;
   }
 
   private static void findActivity(MirrorSurvey before, MirrorSurvey now) {
-    now.ends.forEach(
-        (id, end) -> {
-          if (!end.equals(before.ends.get(id))) {
-            now.differences.add(
-                Kind.RECORDS.of(id.topic(), id + " is still being written in the source."));
-          }
-        });
+    now.ends.forEach((id, end) -> {
+      if (!end.equals(before.ends.get(id))) {
+        now.differences.add(
+            Kind.RECORDS.of(id.topic(), id + " is still being written in the source."));
+      }
+    });
     var earlier = before.groups.offsets();
     now.groups
         .offsets()
-        .forEach(
-            (group, commits) -> {
-              if (!Set.copyOf(commits).equals(Set.copyOf(earlier.getOrDefault(group, List.of())))) {
-                now.differences.add(
-                    Kind.GROUP.of(group, "Group " + group + " is still consuming in the source."));
-              }
-            });
+        .forEach((group, commits) -> {
+          if (!Set.copyOf(commits).equals(Set.copyOf(earlier.getOrDefault(group, List.of())))) {
+            now.differences.add(
+                Kind.GROUP.of(group, "Group " + group + " is still consuming in the source."));
+          }
+        });
   }
 }

@@ -90,24 +90,21 @@ final class AclRestore {
   private void addTopics(boolean isOpen) {
     TopicAcls later = new TopicAcls(plan.point.records().extras().acls());
     TopicAcls planned = new TopicAcls(all);
-    plan.names.forEach(
-        (name, newName) -> {
-          boolean isNew = plan.point.earlier(name) == null;
-          boolean grants =
-              plan.isWhole
-                  || (isOpen && present.of(newName).stream().allMatch(TopicAcls::isDenial));
-          (isNew ? later : stored)
-              .of(name, newName).stream()
-                  .filter(
-                      acl ->
-                          (grants || TopicAcls.isDenial(acl))
-                              && !planned.covers(acl)
-                              && !present.covers(acl))
-                  .forEach(all::add);
-          if (!isNew) {
-            doubt(later, name, "was added between the two backups, perhaps before that time");
-          }
-        });
+    plan.names.forEach((name, newName) -> {
+      boolean isNew = plan.point.earlier(name) == null;
+      boolean grants =
+          plan.isWhole || (isOpen && present.of(newName).stream().allMatch(TopicAcls::isDenial));
+      (isNew ? later : stored)
+          .of(name, newName).stream()
+              .filter(acl ->
+                  (grants || TopicAcls.isDenial(acl))
+                      && !planned.covers(acl)
+                      && !present.covers(acl))
+              .forEach(all::add);
+      if (!isNew) {
+        doubt(later, name, "was added between the two backups, perhaps before that time");
+      }
+    });
   }
 
   /** A backup of format 1 has no ACLs for the topics that it took over unread. */
@@ -130,12 +127,11 @@ final class AclRestore {
       if (older != null && older.finished()) {
         suspects.removeIf(name -> !ends(older, name).equals(ends(state, name)));
         TopicAcls acls = new TopicAcls(older.extras().acls());
-        suspects.forEach(
-            name ->
-                doubt(
-                    acls,
-                    name,
-                    "is only in earlier backups, and this one may not have read that topic"));
+        suspects.forEach(name ->
+            doubt(
+                acls,
+                name,
+                "is only in earlier backups, and this one may not have read that topic"));
       }
     }
   }

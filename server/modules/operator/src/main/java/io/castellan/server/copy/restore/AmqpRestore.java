@@ -55,11 +55,10 @@ final class AmqpRestore {
       List<Long> stored = applies ? queue.offsets() : List.of();
       queue.setOffsets(
           IntStream.range(0, stored.size())
-              .mapToObj(
-                  index ->
-                      Math.min(
-                          stored.get(index),
-                          ends.getOrDefault(new PartitionId(queue.topic(), index), 0L)))
+              .mapToObj(index ->
+                  Math.min(
+                      stored.get(index),
+                      ends.getOrDefault(new PartitionId(queue.topic(), index), 0L)))
               .toList());
       if (!applies) {
         report.line(
@@ -76,17 +75,15 @@ final class AmqpRestore {
     Set<String> present =
         api.export().feeds().stream().map(FedQueue::toString).collect(Collectors.toSet());
     return definitions.feeds().stream()
-        .filter(
-            queue ->
-                present.contains(queue.toString())
-                    && isEmpty.test(queue.topic())
-                    && !reaches(List.of(), queue))
-        .map(
-            queue ->
-                queue.difference(
-                    "exists, and would get the finished records of topic "
-                        + queue.topic()
-                        + " again. Delete the queue first."))
+        .filter(queue ->
+            present.contains(queue.toString())
+                && isEmpty.test(queue.topic())
+                && !reaches(List.of(), queue))
+        .map(queue ->
+            queue.difference(
+                "exists, and would get the finished records of topic "
+                    + queue.topic()
+                    + " again. Delete the queue first."))
         .toList();
   }
 

@@ -223,20 +223,19 @@ public final class BackupReader implements BatchSource {
   private Map<PartitionId, Chunk> gaps(
       Map<PartitionId, OffsetRange> wanted, PartitionFailures failures) {
     Map<PartitionId, Chunk> gaps = new HashMap<>();
-    wanted.forEach(
-        (id, range) -> {
-          OffsetRange gap = part(id).gap();
-          ExtentScan.Loss loss = part(id).lossAt(range.from());
-          if (gap != null && gap.from() <= range.from() && range.from() < gap.to()) {
-            gaps.put(id, ChunkBuilder.gap(range.from(), gap.to()));
-          } else if (loss != null && skips.test(loss.difference())) {
-            gaps.put(id, ChunkBuilder.gap(range.from(), loss.to()));
-          } else if (loss != null) {
-            begun.add(id);
-            failures.onFailure(
-                id, new ClusterException(ErrorCode.INVALID_RECORD, loss.difference().text()));
-          }
-        });
+    wanted.forEach((id, range) -> {
+      OffsetRange gap = part(id).gap();
+      ExtentScan.Loss loss = part(id).lossAt(range.from());
+      if (gap != null && gap.from() <= range.from() && range.from() < gap.to()) {
+        gaps.put(id, ChunkBuilder.gap(range.from(), gap.to()));
+      } else if (loss != null && skips.test(loss.difference())) {
+        gaps.put(id, ChunkBuilder.gap(range.from(), loss.to()));
+      } else if (loss != null) {
+        begun.add(id);
+        failures.onFailure(
+            id, new ClusterException(ErrorCode.INVALID_RECORD, loss.difference().text()));
+      }
+    });
     return gaps;
   }
 

@@ -113,18 +113,17 @@ final class OlderTopics {
     Set<String> moved = new TreeSet<>();
     Set<String> stranded = new TreeSet<>();
     GroupSnapshot rewound =
-        latest.map(
-            (group, commit) -> {
-              long offset = then.getOrDefault(group, Map.of()).getOrDefault(commit.id(), 0L);
-              if (!newer.contains(commit.topic()) || offset >= commit.offset()) {
-                return commit;
-              }
-              moved.add(group);
-              if (offset < starts.applyAsLong(commit.id())) {
-                stranded.add(group);
-              }
-              return new Commit(commit.topic(), commit.partition(), offset, "");
-            });
+        latest.map((group, commit) -> {
+          long offset = then.getOrDefault(group, Map.of()).getOrDefault(commit.id(), 0L);
+          if (!newer.contains(commit.topic()) || offset >= commit.offset()) {
+            return commit;
+          }
+          moved.add(group);
+          if (offset < starts.applyAsLong(commit.id())) {
+            stranded.add(group);
+          }
+          return new Commit(commit.topic(), commit.partition(), offset, "");
+        });
     String cause = TopicPhrases.are(oldest) + " only as of " + time(limit.timeMs());
     boolean isLongAgo = point.state().timeMs() - limit.timeMs() > MAX_REPEAT_MS;
     if (!ahead.isEmpty() || !stranded.isEmpty() || (!moved.isEmpty() && isLongAgo)) {

@@ -178,20 +178,18 @@ public final class RecordSelection {
       select(List.of(before, backup), continued);
     }
     // A new base may do where the two together do not.
-    continued.forEach(
-        (id, part) -> {
-          boolean isHealed = !part.losses.isEmpty() && part.last.start() <= part.range().from();
-          if (isHealed || (!part.isExact() && part.range().to() >= part.last.base().exactFrom())) {
-            alone.put(id, new Part(part.last, null, part.isCompacted, untilMs));
-          }
-        });
+    continued.forEach((id, part) -> {
+      boolean isHealed = !part.losses.isEmpty() && part.last.start() <= part.range().from();
+      if (isHealed || (!part.isExact() && part.range().to() >= part.last.base().exactFrom())) {
+        alone.put(id, new Part(part.last, null, part.isCompacted, untilMs));
+      }
+    });
     select(List.of(backup), alone);
-    alone.forEach(
-        (id, part) -> {
-          if (part.isExact() && part.losses.isEmpty()) {
-            parts.put(id, part);
-          }
-        });
+    alone.forEach((id, part) -> {
+      if (part.isExact() && part.losses.isEmpty()) {
+        parts.put(id, part);
+      }
+    });
   }
 
   private @Nullable BackupManifest before(BackupManifest backup) throws IOException {
@@ -222,12 +220,11 @@ public final class RecordSelection {
 
   private static Map<PartitionId, StoredLog> logsOf(Map<PartitionId, Part> some, int piece) {
     Map<PartitionId, StoredLog> logs = new HashMap<>();
-    some.forEach(
-        (id, part) -> {
-          if (piece < part.pieces.size() && (piece == 0 || part.pieces.get(0).end() <= part.cut)) {
-            logs.put(id, part.pieces.get(piece));
-          }
-        });
+    some.forEach((id, part) -> {
+      if (piece < part.pieces.size() && (piece == 0 || part.pieces.get(0).end() <= part.cut)) {
+        logs.put(id, part.pieces.get(piece));
+      }
+    });
     return logs;
   }
 
@@ -324,25 +321,24 @@ public final class RecordSelection {
 
   List<Difference> differences() {
     List<Difference> found = new ArrayList<>(inherited);
-    parts.forEach(
-        (id, part) -> {
-          part.losses.forEach(loss -> found.add(loss.difference()));
-          OffsetRange gap = part.gap();
-          if (gap != null && !TopicChoice.isRepartition(id.topic())) {
-            found.add(
-                Kind.GAP.of(
-                    id.topic(),
-                    "%s lacks offsets %d to %d, which the source deleted between two backups."
-                        .formatted(id, gap.from(), gap.to() - 1)));
-          }
-          if (!part.isExact()) {
-            found.add(
-                Kind.RECORDS.of(
-                    id.topic(),
-                    "%s was compacted before it was read, so at offset %d some keys may be missing, outdated or not deleted.%s"
-                        .formatted(id, part.range().to(), advice)));
-          }
-        });
+    parts.forEach((id, part) -> {
+      part.losses.forEach(loss -> found.add(loss.difference()));
+      OffsetRange gap = part.gap();
+      if (gap != null && !TopicChoice.isRepartition(id.topic())) {
+        found.add(
+            Kind.GAP.of(
+                id.topic(),
+                "%s lacks offsets %d to %d, which the source deleted between two backups."
+                    .formatted(id, gap.from(), gap.to() - 1)));
+      }
+      if (!part.isExact()) {
+        found.add(
+            Kind.RECORDS.of(
+                id.topic(),
+                "%s was compacted before it was read, so at offset %d some keys may be missing, outdated or not deleted.%s"
+                    .formatted(id, part.range().to(), advice)));
+      }
+    });
     return found;
   }
 }

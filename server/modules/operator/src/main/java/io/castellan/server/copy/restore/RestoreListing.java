@@ -27,37 +27,34 @@ final class RestoreListing {
 
   /** Prints a line for each topic and each group. */
   void printSummary() {
-    plan.topics.forEach(
-        (name, topic) -> {
-          List<RecordSelection.Part> parts =
-              TopicSpec.partitionsOf(Map.of(name, topic)).stream().map(plan::part).toList();
-          long offsets = parts.stream().mapToLong(part -> length(part.range())).sum();
-          long cut = parts.stream().filter(RecordSelection.Part::isCut).count();
-          report.line(
-              "Topic %s: %s, %s%s%s"
-                  .formatted(
-                      name,
-                      count(parts.size(), "partition"),
-                      offsets == 0
-                          ? "no records"
-                          : count(offsets, "offset")
-                              + ", "
-                              + bytes(parts.stream().mapToLong(RecordSelection.Part::size).sum()),
-                      upTo(parts),
-                      cut == 0 ? "" : ", cut in " + count(cut, "partition")));
-        });
+    plan.topics.forEach((name, topic) -> {
+      List<RecordSelection.Part> parts =
+          TopicSpec.partitionsOf(Map.of(name, topic)).stream().map(plan::part).toList();
+      long offsets = parts.stream().mapToLong(part -> length(part.range())).sum();
+      long cut = parts.stream().filter(RecordSelection.Part::isCut).count();
+      report.line(
+          "Topic %s: %s, %s%s%s"
+              .formatted(
+                  name,
+                  count(parts.size(), "partition"),
+                  offsets == 0
+                      ? "no records"
+                      : count(offsets, "offset")
+                          + ", "
+                          + bytes(parts.stream().mapToLong(RecordSelection.Part::size).sum()),
+                  upTo(parts),
+                  cut == 0 ? "" : ", cut in " + count(cut, "partition")));
+    });
     plan.groups()
         .offsets()
-        .forEach(
-            (group, commits) ->
-                report.line(
-                    "Group %s: %s of %s, with a lag of %d"
-                        .formatted(
-                            group,
-                            count(commits.size(), "partition"),
-                            TopicPhrases.of(
-                                commits.stream().map(Commit::topic).distinct().toList()),
-                            commits.stream().mapToLong(this::lag).sum())));
+        .forEach((group, commits) ->
+            report.line(
+                "Group %s: %s of %s, with a lag of %d"
+                    .formatted(
+                        group,
+                        count(commits.size(), "partition"),
+                        TopicPhrases.of(commits.stream().map(Commit::topic).distinct().toList()),
+                        commits.stream().mapToLong(this::lag).sum())));
   }
 
   private static long length(OffsetRange range) {
@@ -87,13 +84,12 @@ final class RestoreListing {
     }
     plan.groups()
         .offsets()
-        .forEach(
-            (group, commits) ->
-                report.line(
-                    commits.stream()
-                        .sorted(Comparator.comparing(Commit::id))
-                        .map(commit -> commit.id() + " at " + commit.offset())
-                        .collect(Collectors.joining(", ", "Group " + group + ": ", ""))));
+        .forEach((group, commits) ->
+            report.line(
+                commits.stream()
+                    .sorted(Comparator.comparing(Commit::id))
+                    .map(commit -> commit.id() + " at " + commit.offset())
+                    .collect(Collectors.joining(", ", "Group " + group + ": ", ""))));
   }
 
   /** Only a transaction's marker, or a record from a wrong clock, can be later than that time. */

@@ -174,11 +174,10 @@ final class RestorePlan {
         }
       }
     }
-    byBackup.forEach(
-        (number, some) ->
-            warnings.add(
-                "%s new since a deletion or a restore. --backup %d has the earlier %s."
-                    .formatted(TopicPhrases.are(some), number, some.size() == 1 ? "one" : "ones")));
+    byBackup.forEach((number, some) ->
+        warnings.add(
+            "%s new since a deletion or a restore. --backup %d has the earlier %s."
+                .formatted(TopicPhrases.are(some), number, some.size() == 1 ? "one" : "ones")));
   }
 
   /** The backup knows only some of their names. */
@@ -200,27 +199,26 @@ final class RestorePlan {
 
   /** Names the partitions whose timestamps do not show where that time is. */
   private void checkCuts() {
-    names.forEach(
-        (name, newName) -> {
-          long dropped = 0;
-          for (PartitionId id :
-              TopicSpec.partitionsOf(Map.of(newName, requireNonNull(topics.get(newName))))) {
-            TimeCut cut = part(id).timeCut();
-            dropped += cut.earlierBehind();
-            if (cut.doubt() != null) {
-              doubts.add(
-                  Kind.CUT.of(
-                      name,
-                      "%s %s. Is a clock wrong? --cut first ends the partition there. --cut best ends it where the fewest records are on the wrong side of that time."
-                          .formatted(new PartitionId(name, id.partition()), cut.doubt())));
-            }
-          }
-          if (dropped > 0) {
-            warnings.add(
-                "Topic %s ends without %s that came behind later ones."
-                    .formatted(name, count(dropped, "earlier record")));
-          }
-        });
+    names.forEach((name, newName) -> {
+      long dropped = 0;
+      for (PartitionId id :
+          TopicSpec.partitionsOf(Map.of(newName, requireNonNull(topics.get(newName))))) {
+        TimeCut cut = part(id).timeCut();
+        dropped += cut.earlierBehind();
+        if (cut.doubt() != null) {
+          doubts.add(
+              Kind.CUT.of(
+                  name,
+                  "%s %s. Is a clock wrong? --cut first ends the partition there. --cut best ends it where the fewest records are on the wrong side of that time."
+                      .formatted(new PartitionId(name, id.partition()), cut.doubt())));
+        }
+      }
+      if (dropped > 0) {
+        warnings.add(
+            "Topic %s ends without %s that came behind later ones."
+                .formatted(name, count(dropped, "earlier record")));
+      }
+    });
   }
 
   private long startOf(PartitionId id) {
@@ -328,13 +326,12 @@ final class RestorePlan {
 
   private GroupSnapshot inTarget(GroupSnapshot stored) {
     return stored
-        .map(
-            (group, commit) -> {
-              String name = names.get(commit.topic());
-              return name == null
-                  ? null
-                  : new Commit(name, commit.partition(), commit.offset(), commit.metadata());
-            })
+        .map((group, commit) -> {
+          String name = names.get(commit.topic());
+          return name == null
+              ? null
+              : new Commit(name, commit.partition(), commit.offset(), commit.metadata());
+        })
         .within(ends(topics));
   }
 
@@ -349,24 +346,18 @@ final class RestorePlan {
     GroupSnapshot later = inTarget(point.records().extras().state().groups());
     groups =
         groups.plusOffsets(
-            later.map(
-                (group, commit) ->
-                    old.contains(group)
-                            && !known.getOrDefault(group, Map.of()).containsKey(commit.id())
-                        ? new Commit(
-                            commit.topic(),
-                            commit.partition(),
-                            part(commit.id()).range().from(),
-                            "")
-                        : null));
+            later.map((group, commit) ->
+                old.contains(group) && !known.getOrDefault(group, Map.of()).containsKey(commit.id())
+                    ? new Commit(
+                        commit.topic(), commit.partition(), part(commit.id()).range().from(), "")
+                    : null));
     later.offsets().keySet().stream()
         .filter(group -> !old.contains(group))
-        .forEach(
-            group ->
-                warnings.add(
-                    "Group "
-                        + group
-                        + " is newer than the earlier backup, and gets no offsets. Its auto.offset.reset decides where it starts."));
+        .forEach(group ->
+            warnings.add(
+                "Group "
+                    + group
+                    + " is newer than the earlier backup, and gets no offsets. Its auto.offset.reset decides where it starts."));
   }
 
   /**
@@ -376,35 +367,31 @@ final class RestorePlan {
   private void warnOfLaterState() {
     groups
         .offsets()
-        .forEach(
-            (group, commits) -> {
-              if (commits.stream()
-                  .anyMatch(commit -> commit.offset() > part(commit.id()).range().from())) {
-                warnings.add(
-                    "Group "
-                        + group
-                        + " gets later offsets, and skips what it had not read by that time. Check them before you start its consumers.");
-              }
-            });
-    topics.forEach(
-        (name, topic) -> {
-          boolean isAlwaysCompacted =
-              name.equals(TopicChoice.SCHEMAS) || name.endsWith("-changelog");
-          if (topic.compacts() && !isAlwaysCompacted && !overrides.containsKey("cleanup.policy")) {
+        .forEach((group, commits) -> {
+          if (commits.stream()
+              .anyMatch(commit -> commit.offset() > part(commit.id()).range().from())) {
             warnings.add(
-                "Topic "
-                    + name
-                    + " is compacted, which it may not have been at that time. --topic-config replaces its cleanup.policy.");
-          }
-          if (!TopicChoice.isRepartition(name)
-              && ranges(Map.of(name, topic)).values().stream()
-                  .anyMatch(range -> range.from() > 0)) {
-            warnings.add(
-                "Topic "
-                    + name
-                    + " lacks its first records, which it may still have had at that time.");
+                "Group "
+                    + group
+                    + " gets later offsets, and skips what it had not read by that time. Check them before you start its consumers.");
           }
         });
+    topics.forEach((name, topic) -> {
+      boolean isAlwaysCompacted = name.equals(TopicChoice.SCHEMAS) || name.endsWith("-changelog");
+      if (topic.compacts() && !isAlwaysCompacted && !overrides.containsKey("cleanup.policy")) {
+        warnings.add(
+            "Topic "
+                + name
+                + " is compacted, which it may not have been at that time. --topic-config replaces its cleanup.policy.");
+      }
+      if (!TopicChoice.isRepartition(name)
+          && ranges(Map.of(name, topic)).values().stream().anyMatch(range -> range.from() > 0)) {
+        warnings.add(
+            "Topic "
+                + name
+                + " lacks its first records, which it may still have had at that time.");
+      }
+    });
   }
 
   List<EntityQuota> quotas() {
@@ -423,42 +410,39 @@ final class RestorePlan {
   List<Difference> expiring(Map<String, TopicSpec> some, Map<String, String> segments) {
     long nowMs = Clock.SYSTEM.wallClockMs();
     List<Difference> found = new ArrayList<>();
-    some.forEach(
-        (name, topic) -> {
-          Map<String, String> config = configOf(topic);
-          segments.forEach(config::putIfAbsent);
-          var forecast = new RetentionForecast(config);
-          List<LogContent> logs =
-              TopicSpec.partitionsOf(Map.of(name, topic)).stream()
-                  .map(this::part)
-                  .map(
-                      part ->
-                          new LogContent(
-                              part.oldestTimestamp(), part.newestTimestamp(), part.size()))
-                  .toList();
-          var oldestMs =
-              logs.stream()
-                  .filter(log -> forecast.deletesByAge(log, nowMs))
-                  .mapToLong(LogContent::oldestMs)
-                  .min();
-          if (oldestMs.isPresent()) {
-            found.add(
-                Kind.RETENTION.of(
-                    name,
-                    "Topic %s keeps records for %s, and its oldest are from %s. To keep them, add --topic-config retention.ms=-1."
-                        .formatted(
-                            name,
-                            duration(CopiedConfig.retentionMs(config)),
-                            time(oldestMs.getAsLong()))));
-          }
-          if (logs.stream().anyMatch(forecast::deletesBySize)) {
-            found.add(
-                Kind.RETENTION.of(
-                    name,
-                    "Topic %s keeps %s of a partition, and the backup has more. To keep it all, add --topic-config retention.bytes=-1."
-                        .formatted(name, bytes(CopiedConfig.retentionBytes(config)))));
-          }
-        });
+    some.forEach((name, topic) -> {
+      Map<String, String> config = configOf(topic);
+      segments.forEach(config::putIfAbsent);
+      var forecast = new RetentionForecast(config);
+      List<LogContent> logs =
+          TopicSpec.partitionsOf(Map.of(name, topic)).stream()
+              .map(this::part)
+              .map(part ->
+                  new LogContent(part.oldestTimestamp(), part.newestTimestamp(), part.size()))
+              .toList();
+      var oldestMs =
+          logs.stream()
+              .filter(log -> forecast.deletesByAge(log, nowMs))
+              .mapToLong(LogContent::oldestMs)
+              .min();
+      if (oldestMs.isPresent()) {
+        found.add(
+            Kind.RETENTION.of(
+                name,
+                "Topic %s keeps records for %s, and its oldest are from %s. To keep them, add --topic-config retention.ms=-1."
+                    .formatted(
+                        name,
+                        duration(CopiedConfig.retentionMs(config)),
+                        time(oldestMs.getAsLong()))));
+      }
+      if (logs.stream().anyMatch(forecast::deletesBySize)) {
+        found.add(
+            Kind.RETENTION.of(
+                name,
+                "Topic %s keeps %s of a partition, and the backup has more. To keep it all, add --topic-config retention.bytes=-1."
+                    .formatted(name, bytes(CopiedConfig.retentionBytes(config)))));
+      }
+    });
     return found;
   }
 }

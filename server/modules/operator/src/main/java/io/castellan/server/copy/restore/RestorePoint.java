@@ -96,11 +96,10 @@ public record RestorePoint(
   private static boolean hasLaterTopic(
       BackupManifest backup, long untilMs, Predicate<String> chosen) {
     return backup.topics().entrySet().stream()
-        .anyMatch(
-            each ->
-                each.getValue().timeMs() > untilMs
-                    && chosen.test(each.getKey())
-                    && !backup.retired().contains(each.getKey()));
+        .anyMatch(each ->
+            each.getValue().timeMs() > untilMs
+                && chosen.test(each.getKey())
+                && !backup.retired().contains(each.getKey()));
   }
 
   /** A backup of other topics does not have the records up to its own time. */
@@ -108,13 +107,12 @@ public record RestorePoint(
       BackupManifest earlier, BackupManifest later, Predicate<String> chosen) {
     return later.readTopics().stream()
         .filter(chosen)
-        .noneMatch(
-            name -> {
-              StoredTopic topic = earlier.topics().get(name);
-              return topic != null
-                  && topic.carried()
-                  && topic.since() == requireNonNull(later.topics().get(name)).since();
-            });
+        .noneMatch(name -> {
+          StoredTopic topic = earlier.topics().get(name);
+          return topic != null
+              && topic.carried()
+              && topic.since() == requireNonNull(later.topics().get(name)).since();
+        });
   }
 
   /** Between two backups, nothing tells when a topic was replaced. */

@@ -142,16 +142,15 @@ final class RestoreRun {
     Map<String, String> refusals = new TreeMap<>(targetTopics.check(plan.topics));
     List<Difference> found = new ArrayList<>();
     Set<String> finished = finishedEarlier(refusals.keySet());
-    refusals.forEach(
-        (name, refusal) -> {
-          due.remove(name);
-          if (finished.contains(name)) {
-            report.line("Topic " + name + " has been restored already.");
-          } else {
-            found.add(Kind.TOPIC.of(name, refusal));
-            plan.leaveOut(name);
-          }
-        });
+    refusals.forEach((name, refusal) -> {
+      due.remove(name);
+      if (finished.contains(name)) {
+        report.line("Topic " + name + " has been restored already.");
+      } else {
+        found.add(Kind.TOPIC.of(name, refusal));
+        plan.leaveOut(name);
+      }
+    });
     return found;
   }
 
@@ -160,42 +159,39 @@ final class RestoreRun {
     Map<String, TopicSpec> candidates = new TreeMap<>();
     ClusterTopics.describe(client, refused::contains)
         .topics()
-        .forEach(
-            (name, topic) -> {
-              TopicSpec wanted = requireNonNull(plan.topics.get(name));
-              if (topic.copyOf() == null
-                  && !wanted.hasOrigin(TopicSpec.RESTORE_MARK + topic.origin())) {
-                candidates.put(name, wanted);
-              }
-            });
+        .forEach((name, topic) -> {
+          TopicSpec wanted = requireNonNull(plan.topics.get(name));
+          if (topic.copyOf() == null
+              && !wanted.hasOrigin(TopicSpec.RESTORE_MARK + topic.origin())) {
+            candidates.put(name, wanted);
+          }
+        });
     PartitionFailures unknown = (id, e) -> candidates.remove(id.topic());
     ClusterLogs logs = new ClusterLogs(client, "target");
     Map<PartitionId, Long> ends = plan.ends(candidates);
     Set<String> unproven = new HashSet<>();
     logs.ranges(ends.keySet(), unknown)
-        .forEach(
-            (id, log) -> {
-              long end = requireNonNull(ends.get(id));
-              if (log.to() > end && plan.point.isLatest()) {
-                unproven.add(id.topic());
-              } else if (log.to() != end) {
-                candidates.remove(id.topic());
-              }
-            });
+        .forEach((id, log) -> {
+          long end = requireNonNull(ends.get(id));
+          if (log.to() > end && plan.point.isLatest()) {
+            unproven.add(id.topic());
+          } else if (log.to() != end) {
+            candidates.remove(id.topic());
+          }
+        });
     ends.entrySet()
         .removeIf(end -> end.getValue() == 0 || !candidates.containsKey(end.getKey().topic()));
     Map<PartitionId, SourceLog> stored = plan.reader.open(ends, unknown);
     logs.fingerprints(ends, unknown)
-        .forEach(
-            (id, fingerprint) -> {
-              SourceLog log = requireNonNull(stored.get(id));
-              CopyTail tail = new CopyTail(log.end(), fingerprint, false);
-              if (tail.conflict(log) != null) {
-                candidates.remove(id.topic());
-              } else if (tail.isComparable(log)) {
-                unproven.remove(id.topic());
-              }
-            });
+        .forEach((id, fingerprint) -> {
+          SourceLog log = requireNonNull(stored.get(id));
+          CopyTail tail = new CopyTail(log.end(), fingerprint, false);
+          if (tail.conflict(log) != null) {
+            candidates.remove(id.topic());
+          } else if (tail.isComparable(log)) {
+            unproven.remove(id.topic());
+          }
+        });
     candidates.keySet().removeAll(unproven);
     return candidates.keySet();
   }
@@ -269,13 +265,12 @@ final class RestoreRun {
       throws IOException, InterruptedException {
     targetTopics
         .apply(topics)
-        .forEach(
-            (name, refusal) -> {
-              if (topics.containsKey(name)) {
-                report.notice(refusal);
-                close(name);
-              }
-            });
+        .forEach((name, refusal) -> {
+          if (topics.containsKey(name)) {
+            report.notice(refusal);
+            close(name);
+          }
+        });
     copier.assign(TopicSpec.partitionsOf(sound(topics)));
     for (CopyCursor cursor : copier.finish(options.servers.patienceMs())) {
       report.notice(cursor.toString());
@@ -301,14 +296,13 @@ final class RestoreRun {
     List<Difference> found = new ArrayList<>(plan.expiring(wanted, segments));
     Set<String> expiring = found.stream().map(Difference::subject).collect(Collectors.toSet());
     Map<String, TopicSpec> topics = ClusterTopics.describe(client, wanted::containsKey).topics();
-    wanted.replaceAll(
-        (name, topic) ->
-            CopiedConfig.expected(
-                name,
-                topic,
-                options.target.overrides,
-                topics.getOrDefault(name, topic).replicas(),
-                found::add));
+    wanted.replaceAll((name, topic) ->
+        CopiedConfig.expected(
+            name,
+            topic,
+            options.target.overrides,
+            topics.getOrDefault(name, topic).replicas(),
+            found::add));
     Map<PartitionId, OffsetRange> ranges = plan.ranges(wanted);
     Map<PartitionId, OffsetRange> logs =
         new ClusterLogs(client, "target")
@@ -316,15 +310,14 @@ final class RestoreRun {
                 ranges.keySet(),
                 (id, e) -> found.add(Kind.RECORDS.of(id.topic(), id + ": " + e.getMessage())));
     ranges.keySet().retainAll(logs.keySet());
-    ranges.replaceAll(
-        (id, range) -> {
-          OffsetRange log = requireNonNull(logs.get(id));
-          boolean isInUse = !due.containsKey(id.topic());
-          boolean mayShrink =
-              expiring.contains(id.topic()) || (isInUse && TopicChoice.isRepartition(id.topic()));
-          return new OffsetRange(
-              mayShrink ? log.from() : range.from(), isInUse ? log.to() : range.to());
-        });
+    ranges.replaceAll((id, range) -> {
+      OffsetRange log = requireNonNull(logs.get(id));
+      boolean isInUse = !due.containsKey(id.topic());
+      boolean mayShrink =
+          expiring.contains(id.topic()) || (isInUse && TopicChoice.isRepartition(id.topic()));
+      return new OffsetRange(
+          mayShrink ? log.from() : range.from(), isInUse ? log.to() : range.to());
+    });
     found.addAll(
         InventoryComparison.compare(
             new Inventory(wanted, ranges, ClusterState.NONE),

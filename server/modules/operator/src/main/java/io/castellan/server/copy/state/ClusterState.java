@@ -41,11 +41,10 @@ public record ClusterState(
   /** Identifies a quota, whatever the order of its entity's parts. */
   static String nameOf(EntityQuota quota) {
     return quota.entity().stream()
-        .map(
-            part ->
-                part.entityName() == null
-                    ? "the default " + part.entityType()
-                    : part.entityType() + " " + part.entityName())
+        .map(part ->
+            part.entityName() == null
+                ? "the default " + part.entityType()
+                : part.entityType() + " " + part.entityName())
         .sorted()
         .collect(Collectors.joining(" and ", quota.key() + " of ", ""));
   }

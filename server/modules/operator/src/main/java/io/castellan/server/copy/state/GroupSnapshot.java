@@ -44,11 +44,10 @@ public record GroupSnapshot(
 
   /** Keeps the offsets in these partitions, and moves those beyond the end back to it. */
   public GroupSnapshot within(Map<PartitionId, Long> ends) {
-    return map(
-        (group, commit) -> {
-          Long end = ends.get(commit.id());
-          return end == null ? null : atMost(commit, end);
-        });
+    return map((group, commit) -> {
+      Long end = ends.get(commit.id());
+      return end == null ? null : atMost(commit, end);
+    });
   }
 
   /** Takes back the progress that groups have made since a copy, where they may make any. */
@@ -56,13 +55,12 @@ public record GroupSnapshot(
       GroupSnapshot copied, BiPredicate<String, Commit> mayProgress) {
     Map<String, Map<PartitionId, Long>> limits = new HashMap<>();
     copied.offsets().forEach((group, own) -> limits.put(group, byPartition(own)));
-    return map(
-        (group, commit) ->
-            mayProgress.test(group, commit)
-                ? atMost(
-                    commit,
-                    limits.getOrDefault(group, Map.of()).getOrDefault(commit.id(), Long.MAX_VALUE))
-                : commit);
+    return map((group, commit) ->
+        mayProgress.test(group, commit)
+            ? atMost(
+                commit,
+                limits.getOrDefault(group, Map.of()).getOrDefault(commit.id(), Long.MAX_VALUE))
+            : commit);
   }
 
   public GroupSnapshot withConfigsOf(Predicate<String> groups) {
@@ -97,9 +95,8 @@ public record GroupSnapshot(
   private static Map<String, List<Commit>> mapAll(
       Map<String, List<Commit>> groups, OffsetMapper mapper) {
     Map<String, List<Commit>> mapped = new TreeMap<>(groups);
-    mapped.replaceAll(
-        (group, own) ->
-            own.stream().flatMap(commit -> Stream.ofNullable(mapper.map(group, commit))).toList());
+    mapped.replaceAll((group, own) ->
+        own.stream().flatMap(commit -> Stream.ofNullable(mapper.map(group, commit))).toList());
     mapped.values().removeIf(List::isEmpty);
     return mapped;
   }
@@ -107,9 +104,8 @@ public record GroupSnapshot(
   private static Map<String, List<Commit>> merge(
       Map<String, List<Commit>> some, Map<String, List<Commit>> others) {
     Map<String, List<Commit>> all = new TreeMap<>(some);
-    others.forEach(
-        (group, own) ->
-            all.merge(group, own, (a, b) -> Stream.concat(a.stream(), b.stream()).toList()));
+    others.forEach((group, own) ->
+        all.merge(group, own, (a, b) -> Stream.concat(a.stream(), b.stream()).toList()));
     return all;
   }
 }

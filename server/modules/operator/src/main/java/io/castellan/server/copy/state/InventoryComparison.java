@@ -121,19 +121,16 @@ public final class InventoryComparison {
     asked.shareStarts().forEach((id, own) -> compareOffsets(id, own, groups.shareStarts().get(id)));
     asked
         .configs()
-        .forEach(
-            (id, config) -> {
-              var present = groups.configs().getOrDefault(id, Map.of()).entrySet();
-              config.entrySet().stream()
-                  .filter(entry -> !present.contains(entry))
-                  .forEach(
-                      entry ->
-                          found.add(
-                              Kind.GROUP.of(
-                                  id,
-                                  "Group %s lacks the config %s in the %s."
-                                      .formatted(id, entry, place))));
-            });
+        .forEach((id, config) -> {
+          var present = groups.configs().getOrDefault(id, Map.of()).entrySet();
+          config.entrySet().stream()
+              .filter(entry -> !present.contains(entry))
+              .forEach(entry ->
+                  found.add(
+                      Kind.GROUP.of(
+                          id,
+                          "Group %s lacks the config %s in the %s.".formatted(id, entry, place))));
+        });
   }
 
   /** Reports the first partition of each topic that differs. */
@@ -163,11 +160,10 @@ public final class InventoryComparison {
     TopicAcls patterns = new TopicAcls(there.state().acls());
     asked.stream()
         .filter(acl -> !present.contains(acl) && !patterns.covers(acl))
-        .forEach(
-            acl ->
-                found.add(
-                    Kind.ACLS.of(
-                        "The %s lacks the ACL %s.".formatted(place, TopicAcls.describe(acl)))));
+        .forEach(acl ->
+            found.add(
+                Kind.ACLS.of(
+                    "The %s lacks the ACL %s.".formatted(place, TopicAcls.describe(acl)))));
   }
 
   private void compareQuotas(List<EntityQuota> asked) {
@@ -199,11 +195,10 @@ public final class InventoryComparison {
         there.state().users().stream().map(login -> login.with(null)).collect(Collectors.toSet());
     asked.stream()
         .filter(login -> !present.contains(login.with(null)))
-        .forEach(
-            login ->
-                found.add(
-                    Kind.USER.of(
-                        login.user(),
-                        "The %s lacks user %s. Set its password again.".formatted(place, login))));
+        .forEach(login ->
+            found.add(
+                Kind.USER.of(
+                    login.user(),
+                    "The %s lacks user %s. Set its password again.".formatted(place, login))));
   }
 }

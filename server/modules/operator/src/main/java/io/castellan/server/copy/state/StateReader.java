@@ -120,18 +120,17 @@ public final class StateReader {
     listing().stream()
         .filter(chosen)
         .collect(Collectors.groupingBy(GroupListing::coordinatorId))
-        .forEach(
-            (broker, groups) -> {
-              for (var ids :
-                  RequestBatches.of(
-                      groups.stream().map(GroupListing::id).toList(), GROUPS_PER_REQUEST)) {
-                try {
-                  results.addAll(client.send(broker, call.apply(ids)));
-                } catch (ClusterException e) {
-                  onGroupsFailure(e);
-                }
-              }
-            });
+        .forEach((broker, groups) -> {
+          for (var ids :
+              RequestBatches.of(
+                  groups.stream().map(GroupListing::id).toList(), GROUPS_PER_REQUEST)) {
+            try {
+              results.addAll(client.send(broker, call.apply(ids)));
+            } catch (ClusterException e) {
+              onGroupsFailure(e);
+            }
+          }
+        });
     return results;
   }
 
@@ -169,11 +168,10 @@ public final class StateReader {
         checkGroup(group, "config", config.error().ignoring(ErrorCode.INVALID_REQUEST));
         config
             .own()
-            .forEach(
-                entry ->
-                    configs
-                        .computeIfAbsent(group, id -> new TreeMap<>())
-                        .put(entry.name(), String.valueOf(entry.value())));
+            .forEach(entry ->
+                configs
+                    .computeIfAbsent(group, id -> new TreeMap<>())
+                    .put(entry.name(), String.valueOf(entry.value())));
       }
     }
     return configs;
@@ -255,9 +253,8 @@ public final class StateReader {
     Map<String, String> texts =
         users.isEmpty() ? Map.of() : read("users", Map.of(), this::credentials);
     return users.stream()
-        .map(
-            login ->
-                login.with(texts.get(ScramTransfer.entryName(login.mechanism(), login.user()))))
+        .map(login ->
+            login.with(texts.get(ScramTransfer.entryName(login.mechanism(), login.user()))))
         .toList();
   }
 
@@ -284,13 +281,11 @@ public final class StateReader {
     } else if (hasAuthorizer() && !choice.isByName()) {
       List<String> hidden =
           read("topics", List.of(), () -> hiddenTopics(choice.filter(TopicChoice::isInternal)));
-      hidden.forEach(
-          name ->
-              unread.add(
-                  Kind.TOPIC.of(
-                      name,
-                      "The %s has topic %s, which this user may not describe."
-                          .formatted(side, name))));
+      hidden.forEach(name ->
+          unread.add(
+              Kind.TOPIC.of(
+                  name,
+                  "The %s has topic %s, which this user may not describe.".formatted(side, name))));
     }
   }
 

@@ -75,9 +75,8 @@ public final class StateWriter {
       var present = reader.groupConfigs();
       groups
           .configs()
-          .forEach(
-              (group, config) ->
-                  attempt(() -> configure(group, config, present.getOrDefault(group, Map.of()))));
+          .forEach((group, config) ->
+              attempt(() -> configure(group, config, present.getOrDefault(group, Map.of()))));
     }
     if (!groups.shareStarts().isEmpty()) {
       var present = reader.shareStarts();
@@ -85,11 +84,9 @@ public final class StateWriter {
       if (reader.unread().isEmpty()) {
         groups
             .shareStarts()
-            .forEach(
-                (group, starts) ->
-                    attempt(
-                        () ->
-                            advance(group, starts, GroupSnapshot.byPartition(present.get(group)))));
+            .forEach((group, starts) ->
+                attempt(
+                    () -> advance(group, starts, GroupSnapshot.byPartition(present.get(group)))));
       }
     }
   }
@@ -122,9 +119,8 @@ public final class StateWriter {
               OffsetCalls.fetchShare(List.of(group)).map(all -> all.get(0)),
               now -> now.error())
           .offsets()
-          .forEach(
-              (id, at) ->
-                  changes.computeIfPresent(id, (key, start) -> Math.max(start, at.offset())));
+          .forEach((id, at) ->
+              changes.computeIfPresent(id, (key, start) -> Math.max(start, at.offset())));
       admin
           .askCoordinator(
               group, OffsetCalls.alterShare(group, changes).map(AdminError::first), error -> error)
@@ -135,13 +131,12 @@ public final class StateWriter {
   /** Returns once the brokers enforce the ACLs. */
   public void acls(List<AclCreation> acls) {
     if (!acls.isEmpty()) {
-      attempt(
-          () -> {
-            AclCopier.add(target, acls, report);
-            barrier.await(
-                AclCalls.describe(null, null),
-                now -> now.error().failed() || new HashSet<>(now.value()).containsAll(acls));
-          });
+      attempt(() -> {
+        AclCopier.add(target, acls, report);
+        barrier.await(
+            AclCalls.describe(null, null),
+            now -> now.error().failed() || new HashSet<>(now.value()).containsAll(acls));
+      });
     }
   }
 
@@ -156,13 +151,12 @@ public final class StateWriter {
     for (EntityQuota quota : quotas) {
       String name = ClusterState.nameOf(quota);
       if (reader.unread().isEmpty() && !present.contains(name)) {
-        attempt(
-            () -> {
-              target
-                  .sendToAnyBroker(QuotaCalls.alter(quota.entity(), quota.key(), quota.value()))
-                  .check("set the quota " + name + " in the target");
-              added.add(quota);
-            });
+        attempt(() -> {
+          target
+              .sendToAnyBroker(QuotaCalls.alter(quota.entity(), quota.key(), quota.value()))
+              .check("set the quota " + name + " in the target");
+          added.add(quota);
+        });
       }
     }
     if (!added.isEmpty()) {
@@ -190,11 +184,10 @@ public final class StateWriter {
             .collect(Collectors.toSet());
     List<StoredLogin> missing =
         users.stream()
-            .filter(
-                login ->
-                    login.credential() != null
-                        && !present.contains(login)
-                        && !changed.contains(login.user()))
+            .filter(login ->
+                login.credential() != null
+                    && !present.contains(login)
+                    && !changed.contains(login.user()))
             .toList();
     long kept = users.stream().filter(login -> changed.contains(login.user())).count();
     if (kept > 0) {
@@ -218,11 +211,10 @@ public final class StateWriter {
               login.user(),
               requireNonNull(ScramHash.forMechanismName(login.mechanism())),
               ScramCredential.parse(requireNonNull(login.credential())));
-      attempt(
-          () -> {
-            target.sendToController(call).check("create user " + login + " in the target");
-            added.add(login);
-          });
+      attempt(() -> {
+        target.sendToController(call).check("create user " + login + " in the target");
+        added.add(login);
+      });
     }
     barrier.await(ScramCalls.describe(), now -> now.value().size() >= present + added.size());
     report.line("Added " + count(added.size(), "SCRAM credential") + ".");

@@ -129,9 +129,8 @@ public record BackupManifest(
 
   public static Map<PartitionId, StoredLog> logsOf(Map<String, StoredTopic> topics) {
     Map<PartitionId, StoredLog> logs = new HashMap<>();
-    topics.forEach(
-        (name, topic) ->
-            topic.logs.forEach((index, log) -> logs.put(new PartitionId(name, index), log)));
+    topics.forEach((name, topic) ->
+        topic.logs.forEach((index, log) -> logs.put(new PartitionId(name, index), log)));
     return logs;
   }
 
@@ -142,9 +141,8 @@ public record BackupManifest(
             .filter(Difference::isAboutRecords)
             .collect(Collectors.groupingBy(Difference::subject));
     Map<String, StoredTopic> carried = new HashMap<>(topics);
-    carried.replaceAll(
-        (name, topic) ->
-            topic.carry(topic.carried ? topic.lacks : lacking.getOrDefault(name, List.of())));
+    carried.replaceAll((name, topic) ->
+        topic.carry(topic.carried ? topic.lacks : lacking.getOrDefault(name, List.of())));
     return carried;
   }
 

@@ -36,18 +36,15 @@ public record LegacyManifest(
 
   BackupManifest toManifest(List<String> indexes) {
     Map<String, StoredTopic> stored = new TreeMap<>();
-    topics.forEach(
-        (name, topic) -> {
-          var base = new BackupManifest.Base(topic.since, timeMs, 0, 0, false);
-          Map<Integer, StoredLog> logs = new TreeMap<>();
-          topic.logs.forEach(
-              (index, log) ->
-                  logs.put(index, new StoredLog(log.start, log.end, log.fingerprint, base)));
-          stored.put(
-              name,
-              new StoredTopic(
-                  topic.spec, topic.since, timeMs, false, logs, List.of(), 0, 0, false));
-        });
+    topics.forEach((name, topic) -> {
+      var base = new BackupManifest.Base(topic.since, timeMs, 0, 0, false);
+      Map<Integer, StoredLog> logs = new TreeMap<>();
+      topic.logs.forEach((index, log) ->
+          logs.put(index, new StoredLog(log.start, log.end, log.fingerprint, base)));
+      stored.put(
+          name,
+          new StoredTopic(topic.spec, topic.since, timeMs, false, logs, List.of(), 0, 0, false));
+    });
     return new BackupManifest(
         FORMAT,
         number,

@@ -51,10 +51,8 @@ public final class StoreOptions {
     Map<String, String> keys = new HashMap<>();
     if (config != null) {
       KafkaClientSecurityConfig.entries(config)
-          .forEach(
-              (key, value) ->
-                  keys.put(
-                      "storage." + key.replaceFirst("^(rsm\\.config\\.)?storage\\.", ""), value));
+          .forEach((key, value) ->
+              keys.put("storage." + key.replaceFirst("^(rsm\\.config\\.)?storage\\.", ""), value));
     }
     keys.put("storage.s3.bucket.name", url.group(1));
     StoreConfig settings = new StoreConfig(keys);

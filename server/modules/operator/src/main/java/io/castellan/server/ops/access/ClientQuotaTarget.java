@@ -126,11 +126,10 @@ public record ClientQuotaTarget(
   /** Returns the entity in words, such as {@code user alice and the default client-id}. */
   public String describe() {
     return parts().stream()
-        .map(
-            part ->
-                part.entityName() == null
-                    ? "the default " + part.entityType()
-                    : part.entityType() + " " + part.entityName())
+        .map(part ->
+            part.entityName() == null
+                ? "the default " + part.entityType()
+                : part.entityType() + " " + part.entityName())
         .collect(Collectors.joining(" and "));
   }
 }

@@ -58,16 +58,15 @@ public record NewAcls(
 
   public List<AclBinding> bindings() {
     return operations.stream()
-        .map(
-            operation ->
-                new AclBinding(
-                    AclNames.principal(principal),
-                    Objects.requireNonNull(host),
-                    Objects.requireNonNullElse(permission, Permission.ALLOW),
-                    operation,
-                    resourceType,
-                    Objects.requireNonNullElse(patternType, PatternType.LITERAL),
-                    AclNames.resource(resourceType, Objects.requireNonNull(resourceName))))
+        .map(operation ->
+            new AclBinding(
+                AclNames.principal(principal),
+                Objects.requireNonNull(host),
+                Objects.requireNonNullElse(permission, Permission.ALLOW),
+                operation,
+                resourceType,
+                Objects.requireNonNullElse(patternType, PatternType.LITERAL),
+                AclNames.resource(resourceType, Objects.requireNonNull(resourceName))))
         .toList();
   }
 

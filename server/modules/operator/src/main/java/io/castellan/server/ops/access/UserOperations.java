@@ -92,11 +92,10 @@ public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
         mechanism -> mechanism,
         mechanism -> {
           kafka.admin().deletePassword(name, NewPassword.hashOf(mechanism));
-          await(
-              users ->
-                  users.stream()
-                      .noneMatch(
-                          user -> user.name().equals(name) && user.mechanism().equals(mechanism)));
+          await(users ->
+              users.stream()
+                  .noneMatch(
+                      user -> user.name().equals(name) && user.mechanism().equals(mechanism)));
         });
   }
 

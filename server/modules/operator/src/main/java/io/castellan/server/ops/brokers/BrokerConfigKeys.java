@@ -119,11 +119,10 @@ public final class BrokerConfigKeys {
     }
     // A broker also lists the unknown keys that are set, and hides their values.
     settings.stream()
-        .filter(
-            each ->
-                !each.sensitive()
-                    || each.source() == ConfigResource.Source.DEFAULT
-                    || definition(each.name()) != null)
+        .filter(each ->
+            !each.sensitive()
+                || each.source() == ConfigResource.Source.DEFAULT
+                || definition(each.name()) != null)
         .forEach(each -> known.add(each.name()));
     return known.contains(Settings.withoutListener(key)) || key.startsWith("config.providers")
         ? null

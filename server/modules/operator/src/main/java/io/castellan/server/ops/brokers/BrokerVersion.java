@@ -73,9 +73,8 @@ public record BrokerVersion(@Nullable String castellan, String kafka) {
         .keySet()
         .forEach(id -> castellan.put(id, BEFORE_THE_KEY));
     Map<Integer, BrokerVersion> versions = new TreeMap<>();
-    apis.forEach(
-        (id, own) ->
-            versions.put(id, new BrokerVersion(castellan.get(id), release(own.apiKeys()))));
+    apis.forEach((id, own) ->
+        versions.put(id, new BrokerVersion(castellan.get(id), release(own.apiKeys()))));
     return versions;
   }
 
@@ -87,13 +86,12 @@ public record BrokerVersion(@Nullable String castellan, String kafka) {
     Map<Integer, String> values = new HashMap<>();
     kafka
         .sendToEach(calls, silent -> {})
-        .forEach(
-            (id, config) -> {
-              config.value(key).ifPresent(value -> values.put(id, value));
-              if (ClusterException.isAuthorizationFailure(config.error().code())) {
-                onDenial.accept("Castellan's version needs DescribeConfigs on the cluster.");
-              }
-            });
+        .forEach((id, config) -> {
+          config.value(key).ifPresent(value -> values.put(id, value));
+          if (ClusterException.isAuthorizationFailure(config.error().code())) {
+            onDenial.accept("Castellan's version needs DescribeConfigs on the cluster.");
+          }
+        });
     return values;
   }
 

@@ -83,9 +83,8 @@ public record LogLevels(int broker, Map<String, String> levels) {
     return Stream.concat(
             Stream.of(logger),
             levels.keySet().stream()
-                .filter(
-                    name ->
-                        logger.equals(ROOT) ? !name.equals(ROOT) : name.startsWith(logger + ".")))
+                .filter(name ->
+                    logger.equals(ROOT) ? !name.equals(ROOT) : name.startsWith(logger + ".")))
         .map(this::get)
         .toList();
   }

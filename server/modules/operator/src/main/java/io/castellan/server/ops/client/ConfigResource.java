@@ -68,19 +68,16 @@ public record ConfigResource(ConfigTarget target) {
   /** Returns all config keys of this resource, sorted by name. */
   public List<ConfigEntry> describe(KafkaClusterClient kafka) {
     return kafka.configs().describe(target).entries().stream()
-        .map(
-            config ->
-                new ConfigEntry(
-                    config.name(),
-                    config.sensitive() ? null : config.value(),
-                    Source.of(config.source()),
-                    config.readOnly(),
-                    config.sensitive(),
-                    config.documentation(),
-                    config.sensitive()
-                        ? null
-                        : ConfigUnits.toReadable(config.name(), config.value()),
-                    help(config.name(), config.documentation())))
+        .map(config ->
+            new ConfigEntry(
+                config.name(),
+                config.sensitive() ? null : config.value(),
+                Source.of(config.source()),
+                config.readOnly(),
+                config.sensitive(),
+                config.documentation(),
+                config.sensitive() ? null : ConfigUnits.toReadable(config.name(), config.value()),
+                help(config.name(), config.documentation())))
         .sorted(Comparator.comparing(ConfigEntry::name))
         .toList();
   }

@@ -56,14 +56,13 @@ final class EnsembleAddresses {
     // If the connect string lists the same server under another host name, prefer that name, which
     // is known to work.
     Map<HostPort, @Nullable Long> preferred = new LinkedHashMap<>();
-    ids.forEach(
-        (address, id) ->
-            preferred.put(
-                configured.stream()
-                    .filter(server -> isSameAddress(server, address))
-                    .findFirst()
-                    .orElse(address),
-                id));
+    ids.forEach((address, id) ->
+        preferred.put(
+            configured.stream()
+                .filter(server -> isSameAddress(server, address))
+                .findFirst()
+                .orElse(address),
+            id));
     return preferred;
   }
 

@@ -75,10 +75,9 @@ public record EnsembleStatus(
   private static List<EnsembleMember> members(
       Map<HostPort, @Nullable Long> ids, Map<HostPort, FourLetterWordClient.Response> responses) {
     List<EnsembleMember> members = new ArrayList<>();
-    ids.forEach(
-        (address, id) ->
-            members.add(
-                EnsembleMember.of(id, address, Objects.requireNonNull(responses.get(address)))));
+    ids.forEach((address, id) ->
+        members.add(
+            EnsembleMember.of(id, address, Objects.requireNonNull(responses.get(address)))));
     return members;
   }
 

@@ -101,22 +101,20 @@ public final class FourLetterWordClient {
                   }
                 });
     Future<Channel> connecting = new Dialer().connect(bootstrap, address);
-    connecting.addListener(
-        connected -> {
-          if (!connected.isSuccess()) {
-            exchange.fail(describe(connected.cause()));
-          }
-        });
+    connecting.addListener(connected -> {
+      if (!connected.isSuccess()) {
+        exchange.fail(describe(connected.cause()));
+      }
+    });
     Future<?> timeout =
         loop.schedule(
             () -> exchange.fail("no response within " + TIMEOUT_SECONDS + " s"),
             TIMEOUT_SECONDS,
             TimeUnit.SECONDS);
-    return exchange.result.whenComplete(
-        (response, failure) -> {
-          timeout.cancel(false);
-          Dialer.close(connecting);
-        });
+    return exchange.result.whenComplete((response, failure) -> {
+      timeout.cancel(false);
+      Dialer.close(connecting);
+    });
   }
 
   private static String describe(Throwable cause) {

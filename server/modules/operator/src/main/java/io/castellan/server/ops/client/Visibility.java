@@ -34,10 +34,8 @@ public final class Visibility {
         AclBinding.ResourceType.TRANSACTIONAL_ID,
         ids ->
             kafka.sendToAnyBroker(TransactionCalls.describe(ids)).stream()
-                .noneMatch(
-                    state ->
-                        state.errorCode()
-                            == ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code()));
+                .noneMatch(state ->
+                    state.errorCode() == ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code()));
   }
 
   private static boolean seesAll(
@@ -52,13 +50,12 @@ public final class Visibility {
     String other = UUID.randomUUID().toString();
     Set<String> names = new HashSet<>(List.of(other));
     acls.value()
-        .forEach(
-            acl ->
-                names.add(
-                    acl.resourceName()
-                        + (acl.resourcePatternType() == AclBinding.PatternType.PREFIXED.code()
-                            ? other
-                            : "")));
+        .forEach(acl ->
+            names.add(
+                acl.resourceName()
+                    + (acl.resourcePatternType() == AclBinding.PatternType.PREFIXED.code()
+                        ? other
+                        : "")));
     return mayDescribe.test(List.copyOf(names));
   }
 }

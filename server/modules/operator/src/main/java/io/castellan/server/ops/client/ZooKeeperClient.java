@@ -140,13 +140,12 @@ public final class ZooKeeperClient {
     Map<String, KeeperError> own =
         probe(valid, (zk, path, done) -> zk.exists(path, false, r -> done.accept(r.error())));
     Map<String, String> undecided = new HashMap<>();
-    own.forEach(
-        (path, error) -> {
-          // Four-letter words escape some characters, so such a path may be another znode's.
-          if (error == KeeperError.OK || (error == KeeperError.NO_NODE && !path.contains("\\"))) {
-            undecided.put(path, path);
-          }
-        });
+    own.forEach((path, error) -> {
+      // Four-letter words escape some characters, so such a path may be another znode's.
+      if (error == KeeperError.OK || (error == KeeperError.NO_NODE && !path.contains("\\"))) {
+        undecided.put(path, path);
+      }
+    });
     Set<String> browsable = new HashSet<>();
     for (int level = 0; level < MAX_MISSING_ANCESTORS && !undecided.isEmpty(); level++) {
       undecided.replaceAll(
@@ -156,12 +155,11 @@ public final class ZooKeeperClient {
           probe(
               List.copyOf(new HashSet<>(undecided.values())),
               (zk, path, done) -> zk.getData(path, false, r -> done.accept(r.error())));
-      undecided.forEach(
-          (path, parent) -> {
-            if (parents.get(parent) == KeeperError.OK) {
-              browsable.add(path);
-            }
-          });
+      undecided.forEach((path, parent) -> {
+        if (parents.get(parent) == KeeperError.OK) {
+          browsable.add(path);
+        }
+      });
       undecided.values().removeIf(parent -> parents.get(parent) != KeeperError.NO_NODE);
     }
     return browsable;
@@ -182,14 +180,12 @@ public final class ZooKeeperClient {
                   (zk, done) ->
                       probe.start(
                           zk, path, error -> done.accept(new ZkOperationResult<>(error, true))))
-          .forEach(
-              (path, result) -> {
-                if (result.error() != KeeperError.NO_NODE
-                    && result.error() != KeeperError.NO_AUTH) {
-                  value(result, "check your permissions");
-                }
-                errors.put(path, result.error());
-              });
+          .forEach((path, result) -> {
+            if (result.error() != KeeperError.NO_NODE && result.error() != KeeperError.NO_AUTH) {
+              value(result, "check your permissions");
+            }
+            errors.put(path, result.error());
+          });
       refusals(batch, READ).keySet().forEach(path -> errors.put(path, KeeperError.NO_AUTH));
     }
     return errors;
@@ -264,14 +260,13 @@ public final class ZooKeeperClient {
     Map<String, List<String>> children = new LinkedHashMap<>();
     List<String> parents = new ArrayList<>();
     stats(paths)
-        .forEach(
-            (path, stat) -> {
-              children.put(path, new ArrayList<>());
-              totalBytes.addAndGet((long) stat.numChildren() * bytesPerString);
-              if (stat.numChildren() > 0) {
-                parents.add(path);
-              }
-            });
+        .forEach((path, stat) -> {
+          children.put(path, new ArrayList<>());
+          totalBytes.addAndGet((long) stat.numChildren() * bytesPerString);
+          if (stat.numChildren() > 0) {
+            parents.add(path);
+          }
+        });
     requireWithinBatchLimit(totalBytes);
     this.<Integer>readAll(
         parents,
@@ -411,12 +406,11 @@ public final class ZooKeeperClient {
     paths.stream().distinct().filter(path -> !refused.containsKey(path)).forEach(allowed::add);
     Map<String, T> values = new LinkedHashMap<>();
     runAll(allowed, operation)
-        .forEach(
-            (path, result) -> {
-              if (result.error() != KeeperError.NO_NODE && result.error() != KeeperError.NO_AUTH) {
-                values.put(path, value(result, "read " + path));
-              }
-            });
+        .forEach((path, result) -> {
+          if (result.error() != KeeperError.NO_NODE && result.error() != KeeperError.NO_AUTH) {
+            values.put(path, value(result, "read " + path));
+          }
+        });
     return values;
   }
 
@@ -464,14 +458,13 @@ public final class ZooKeeperClient {
         runAll(
             paths.stream().distinct().toList(),
             path -> (zk, done) -> zk.getAcl(path, acl -> done.accept(check(acl, permissions))));
-    checks.forEach(
-        (path, allowed) -> {
-          if (allowed.error() == KeeperError.NO_AUTH) {
-            refused.put(path, Refusal.ACL_NOT_READABLE);
-          } else if (allowed.error() != KeeperError.NO_NODE && !value(allowed, "read " + path)) {
-            refused.put(path, Refusal.GRANTED_TO_OTHER_ADDRESS);
-          }
-        });
+    checks.forEach((path, allowed) -> {
+      if (allowed.error() == KeeperError.NO_AUTH) {
+        refused.put(path, Refusal.ACL_NOT_READABLE);
+      } else if (allowed.error() != KeeperError.NO_NODE && !value(allowed, "read " + path)) {
+        refused.put(path, Refusal.GRANTED_TO_OTHER_ADDRESS);
+      }
+    });
     return refused;
   }
 

@@ -89,21 +89,19 @@ final class CommittedOffsets {
     }
     result
         .failures()
-        .forEach(
-            (id, error) -> {
-              // A deleted topic has no lag.
-              if (!error.is(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)) {
-                errors.put(result.group() + " in " + id, error);
-              }
-            });
-    List<GroupFailure> failures = new ArrayList<>();
-    errors.forEach(
-        (subject, error) -> {
-          String message =
-              messages.computeIfAbsent(
-                  error.code(), code -> error.describe("fetch the offsets of " + subject));
-          failures.add(new GroupFailure(subject, error.code(), message));
+        .forEach((id, error) -> {
+          // A deleted topic has no lag.
+          if (!error.is(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)) {
+            errors.put(result.group() + " in " + id, error);
+          }
         });
+    List<GroupFailure> failures = new ArrayList<>();
+    errors.forEach((subject, error) -> {
+      String message =
+          messages.computeIfAbsent(
+              error.code(), code -> error.describe("fetch the offsets of " + subject));
+      failures.add(new GroupFailure(subject, error.code(), message));
+    });
     return failures;
   }
 
@@ -114,14 +112,13 @@ final class CommittedOffsets {
   private static List<Batch> sendNextBatches(
       KafkaClusterClient kafka, Map<Integer, List<String>> remaining, boolean share) {
     List<Batch> batches = new ArrayList<>();
-    remaining.forEach(
-        (coordinatorId, groupIds) -> {
-          List<String> next = groupIds.subList(0, Math.min(groupIds.size(), GROUPS_PER_REQUEST));
-          List<String> ids = List.copyOf(next);
-          next.clear();
-          var call = share ? OffsetCalls.fetchShare(ids) : OffsetCalls.fetchAll(ids);
-          batches.add(new Batch(coordinatorId, ids, kafka.sendAsync(coordinatorId, call)));
-        });
+    remaining.forEach((coordinatorId, groupIds) -> {
+      List<String> next = groupIds.subList(0, Math.min(groupIds.size(), GROUPS_PER_REQUEST));
+      List<String> ids = List.copyOf(next);
+      next.clear();
+      var call = share ? OffsetCalls.fetchShare(ids) : OffsetCalls.fetchAll(ids);
+      batches.add(new Batch(coordinatorId, ids, kafka.sendAsync(coordinatorId, call)));
+    });
     remaining.values().removeIf(List::isEmpty);
     return batches;
   }

@@ -47,15 +47,14 @@ record ConsumerTimeLag(long millis, boolean estimated) {
     long nowMs = System.currentTimeMillis();
     Map<PartitionId, ConsumerTimeLag> lags = new HashMap<>();
     Map<PartitionId, RecordAgeEstimator> searches = new HashMap<>();
-    offsets.forEach(
-        (id, offset) -> {
-          Long timestamp = timestamps.get(id);
-          if (timestamp != null) {
-            lags.put(id, new ConsumerTimeLag(Math.max(0, nowMs - timestamp), false));
-          } else if (leaders.get(id).exists()) {
-            searches.put(id, new RecordAgeEstimator(offset, nowMs));
-          }
-        });
+    offsets.forEach((id, offset) -> {
+      Long timestamp = timestamps.get(id);
+      if (timestamp != null) {
+        lags.put(id, new ConsumerTimeLag(Math.max(0, nowMs - timestamp), false));
+      } else if (leaders.get(id).exists()) {
+        searches.put(id, new RecordAgeEstimator(offset, nowMs));
+      }
+    });
     lags.putAll(estimate(leaders, searches));
     return lags;
   }
@@ -83,18 +82,17 @@ record ConsumerTimeLag(long millis, boolean estimated) {
       pending.forEach((id, search) -> timestamps.put(id, search.nextTimestamp()));
       Map<PartitionId, TopicCalls.Found> found = leaders.search(timestamps, false, failure -> {});
       pending.keySet().retainAll(found.keySet());
-      found.forEach(
-          (id, record) -> {
-            RecordAgeEstimator search = Objects.requireNonNull(pending.get(id));
-            search.accept(record.offset(), record.timestamp());
-            if (search.isDone()) {
-              pending.remove(id);
-              Long ageMs = search.ageMs();
-              if (ageMs != null) {
-                lags.put(id, new ConsumerTimeLag(ageMs, true));
-              }
-            }
-          });
+      found.forEach((id, record) -> {
+        RecordAgeEstimator search = Objects.requireNonNull(pending.get(id));
+        search.accept(record.offset(), record.timestamp());
+        if (search.isDone()) {
+          pending.remove(id);
+          Long ageMs = search.ageMs();
+          if (ageMs != null) {
+            lags.put(id, new ConsumerTimeLag(ageMs, true));
+          }
+        }
+      });
     }
     return lags;
   }

@@ -67,29 +67,27 @@ public final class GroupProgress {
     }
     timeLags.putAll(ConsumerTimeLag.fetch(kafka, nextOffsets));
     return selected.stream()
-        .map(
-            id -> {
-              Position position = offsets.get(id);
-              LogRange log = ends.log(id);
-              Long committed =
-                  position == null || !position.isCommitted() ? null : position.offset();
-              ConsumerTimeLag timeLag = timeLags.get(id);
-              return new PartitionLag(
-                  id.topic(),
-                  id.partition(),
-                  committed,
-                  log == null ? null : log.end(),
-                  ends.lag(id, position),
-                  timeLag == null ? null : timeLag.millis(),
-                  timeLag != null && timeLag.estimated(),
-                  committed != null
-                      && log != null
-                      && (committed > log.end() || committed < log.start()),
-                  owners.getOrDefault(id, List.of()).stream()
-                      .limit(10)
-                      .map(GroupMember::shortName)
-                      .toList());
-            })
+        .map(id -> {
+          Position position = offsets.get(id);
+          LogRange log = ends.log(id);
+          Long committed = position == null || !position.isCommitted() ? null : position.offset();
+          ConsumerTimeLag timeLag = timeLags.get(id);
+          return new PartitionLag(
+              id.topic(),
+              id.partition(),
+              committed,
+              log == null ? null : log.end(),
+              ends.lag(id, position),
+              timeLag == null ? null : timeLag.millis(),
+              timeLag != null && timeLag.estimated(),
+              committed != null
+                  && log != null
+                  && (committed > log.end() || committed < log.start()),
+              owners.getOrDefault(id, List.of()).stream()
+                  .limit(10)
+                  .map(GroupMember::shortName)
+                  .toList());
+        })
         .toList();
   }
 }

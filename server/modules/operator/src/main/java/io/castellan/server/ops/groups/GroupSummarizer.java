@@ -62,37 +62,35 @@ public final class GroupSummarizer {
     groups.forEach(group -> rows.put(group, new Row()));
     groups.stream()
         .collect(Collectors.groupingBy(storeOf))
-        .forEach(
-            (store, ofStore) -> {
-              Map<String, Row> byId = new HashMap<>();
-              ofStore.forEach(group -> byId.put(group.id(), rows.get(group)));
-              boolean inKafka = ofStore.get(0).type() != GroupType.ZOOKEEPER;
-              Function<String, Row> rowOf = id -> byId.getOrDefault(id, new Row());
-              GroupScan.forEach(
-                  store,
-                  ofStore,
-                  (id, description) -> addMembers(rowOf.apply(id), description),
-                  progress -> addOffsets(rowOf.apply(progress.group()), progress, inKafka),
-                  failure -> onFailure.accept(failure.message()));
-            });
+        .forEach((store, ofStore) -> {
+          Map<String, Row> byId = new HashMap<>();
+          ofStore.forEach(group -> byId.put(group.id(), rows.get(group)));
+          boolean inKafka = ofStore.get(0).type() != GroupType.ZOOKEEPER;
+          Function<String, Row> rowOf = id -> byId.getOrDefault(id, new Row());
+          GroupScan.forEach(
+              store,
+              ofStore,
+              (id, description) -> addMembers(rowOf.apply(id), description),
+              progress -> addOffsets(rowOf.apply(progress.group()), progress, inKafka),
+              failure -> onFailure.accept(failure.message()));
+        });
     computeBufferedLags();
 
     List<GroupSummary> summaries = new ArrayList<>();
-    rows.forEach(
-        (group, row) -> {
-          if (topic == null || row.consumesTopic) {
-            summaries.add(
-                new GroupSummary(
-                    group.id(),
-                    group.type(),
-                    group.protocolType(),
-                    row.state != null || group.state().isEmpty() ? row.state : group.state(),
-                    row.members,
-                    row.topics,
-                    row.lag,
-                    row.consumeRate));
-          }
-        });
+    rows.forEach((group, row) -> {
+      if (topic == null || row.consumesTopic) {
+        summaries.add(
+            new GroupSummary(
+                group.id(),
+                group.type(),
+                group.protocolType(),
+                row.state != null || group.state().isEmpty() ? row.state : group.state(),
+                row.members,
+                row.topics,
+                row.lag,
+                row.consumeRate));
+      }
+    });
     return summaries;
   }
 

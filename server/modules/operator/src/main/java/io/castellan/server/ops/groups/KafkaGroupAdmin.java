@@ -49,14 +49,13 @@ public final class KafkaGroupAdmin implements GroupAdmin {
           "A partition of " + OFFSETS_TOPIC + " has no leader, so its groups are not available.");
     }
     return kafka.admin().groups(brokers, failure -> onFailure.accept(failure.getMessage())).stream()
-        .map(
-            group ->
-                new ListedGroup(
-                    group.id(),
-                    GroupType.of(group.type(), group.protocolType()),
-                    group.protocolType(),
-                    group.state(),
-                    group.coordinatorId()))
+        .map(group ->
+            new ListedGroup(
+                group.id(),
+                GroupType.of(group.type(), group.protocolType()),
+                group.protocolType(),
+                group.state(),
+                group.coordinatorId()))
         .toList();
   }
 
@@ -77,16 +76,15 @@ public final class KafkaGroupAdmin implements GroupAdmin {
           .add(group.id());
     }
     List<ConsumerGroupDescriber.Result> results = new ArrayList<>();
-    batches.forEach(
-        (type, byCoordinator) -> {
-          Map<Integer, KafkaCall<?, List<ConsumerGroupDescriber.Result>>> calls = new TreeMap<>();
-          byCoordinator.forEach(
-              (broker, ids) -> calls.put(broker, ConsumerGroupDescriber.of(type, ids)));
-          kafka
-              .sendToEach(calls, down -> onFailure.accept(GroupFailure.unavailable(down)))
-              .values()
-              .forEach(results::addAll);
-        });
+    batches.forEach((type, byCoordinator) -> {
+      Map<Integer, KafkaCall<?, List<ConsumerGroupDescriber.Result>>> calls = new TreeMap<>();
+      byCoordinator.forEach(
+          (broker, ids) -> calls.put(broker, ConsumerGroupDescriber.of(type, ids)));
+      kafka
+          .sendToEach(calls, down -> onFailure.accept(GroupFailure.unavailable(down)))
+          .values()
+          .forEach(results::addAll);
+    });
 
     Map<String, DescribedGroup> descriptions = new HashMap<>();
     for (ConsumerGroupDescriber.Result result : results) {

@@ -36,26 +36,23 @@ public record LagReport(List<Entry> entries, List<GroupFailure> failures) {
     for (var group : positions.entrySet()) {
       group
           .getValue()
-          .forEach(
-              (id, position) -> {
-                LogRange log = ends.log(id);
-                if (log != null) {
-                  entries.add(new Entry(group.getKey(), id, position, log));
-                } else if (ends.exists(id)) {
-                  leaderless.add(id);
-                } else if (position.isCommitted() && ends.error(id.topic()) != ErrorCode.NONE) {
-                  // A mere assignment may name an invalid topic, or one that the user may not
-                  // describe.
-                  failures.add(failure("topic " + id.topic(), ends.error(id.topic())));
-                }
-              });
+          .forEach((id, position) -> {
+            LogRange log = ends.log(id);
+            if (log != null) {
+              entries.add(new Entry(group.getKey(), id, position, log));
+            } else if (ends.exists(id)) {
+              leaderless.add(id);
+            } else if (position.isCommitted() && ends.error(id.topic()) != ErrorCode.NONE) {
+              // A mere assignment may name an invalid topic, or one that the user may not
+              // describe.
+              failures.add(failure("topic " + id.topic(), ends.error(id.topic())));
+            }
+          });
     }
     leaderless.forEach(id -> failures.add(failure(id.toString(), ErrorCode.LEADER_NOT_AVAILABLE)));
     causes.removeIf(cause -> leaderless.isEmpty() || cause.equals(TopicEndOffsets.INCOMPLETE));
-    causes.forEach(
-        cause ->
-            failures.add(
-                failure("some partitions (" + cause + ")", ErrorCode.LEADER_NOT_AVAILABLE)));
+    causes.forEach(cause ->
+        failures.add(failure("some partitions (" + cause + ")", ErrorCode.LEADER_NOT_AVAILABLE)));
     return new LagReport(entries, failures);
   }
 

@@ -57,11 +57,8 @@ final class RecordTimestampReader {
     Map<PartitionId, Long> pending = offsets;
     for (int round = 0; round < MAX_ROUNDS && !pending.isEmpty(); round++) {
       Map<Integer, Map<PartitionId, Long>> byLeader = new HashMap<>();
-      pending.forEach(
-          (id, offset) ->
-              byLeader
-                  .computeIfAbsent(leaders.get(id).id(), key -> new HashMap<>())
-                  .put(id, offset));
+      pending.forEach((id, offset) ->
+          byLeader.computeIfAbsent(leaders.get(id).id(), key -> new HashMap<>()).put(id, offset));
       Map<Integer, KafkaCall<?, List<Outcome>>> calls = new HashMap<>();
       byLeader.forEach((leader, positions) -> calls.put(leader, call(positions)));
 

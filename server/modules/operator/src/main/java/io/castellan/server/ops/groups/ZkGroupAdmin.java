@@ -84,11 +84,10 @@ public final class ZkGroupAdmin implements GroupAdmin {
       Map<String, List<PartitionId>> owned = new HashMap<>();
       owners
           .getOrDefault(group.id(), Map.of())
-          .forEach(
-              (partition, owner) ->
-                  owned
-                      .computeIfAbsent(owner.replaceFirst("-\\d+$", ""), id -> new ArrayList<>())
-                      .add(partition));
+          .forEach((partition, owner) ->
+              owned
+                  .computeIfAbsent(owner.replaceFirst("-\\d+$", ""), id -> new ArrayList<>())
+                  .add(partition));
       List<GroupMember> members = new ArrayList<>();
       for (String id : consumersOf.apply(group)) {
         Map<String, List<Integer>> assignment =
@@ -120,12 +119,11 @@ public final class ZkGroupAdmin implements GroupAdmin {
 
   private static Map<PartitionId, Position> parseOffsets(Map<PartitionId, String> texts) {
     Map<PartitionId, Position> offsets = new HashMap<>();
-    texts.forEach(
-        (partition, text) -> {
-          if (text.matches("\\d{1,18}")) {
-            offsets.put(partition, new Position(Long.parseLong(text), -1));
-          }
-        });
+    texts.forEach((partition, text) -> {
+      if (text.matches("\\d{1,18}")) {
+        offsets.put(partition, new Position(Long.parseLong(text), -1));
+      }
+    });
     return offsets;
   }
 
@@ -184,26 +182,24 @@ public final class ZkGroupAdmin implements GroupAdmin {
   @Override
   public void setOffsets(ListedGroup group, Map<PartitionId, Long> offsets) {
     Map<String, byte[]> znodes = new TreeMap<>();
-    offsets.forEach(
-        (id, offset) ->
-            znodes.put(
-                path(group, "offsets/" + id.topic() + "/" + id.partition()),
-                offset.toString().getBytes(StandardCharsets.UTF_8)));
+    offsets.forEach((id, offset) ->
+        znodes.put(
+            path(group, "offsets/" + id.topic() + "/" + id.partition()),
+            offset.toString().getBytes(StandardCharsets.UTF_8)));
     Set<String> existing = zooKeeper.stats(znodes.keySet()).keySet();
     List<Acl> acl = existing.size() == znodes.size() ? List.of() : aclOf(group);
     Set<String> parents = new HashSet<>();
     List<ZkMultiOperation> writes = new ArrayList<>();
-    znodes.forEach(
-        (path, data) -> {
-          if (existing.contains(path)) {
-            writes.add(new ZkMultiOperation.SetNode(path, data, ANY_VERSION));
-          } else {
-            if (parents.add(ZnodePaths.parent(path))) {
-              zooKeeper.createParents(path, acl);
-            }
-            writes.add(new ZkMultiOperation.CreateNode(path, data, acl, CreateMode.PERSISTENT));
-          }
-        });
+    znodes.forEach((path, data) -> {
+      if (existing.contains(path)) {
+        writes.add(new ZkMultiOperation.SetNode(path, data, ANY_VERSION));
+      } else {
+        if (parents.add(ZnodePaths.parent(path))) {
+          zooKeeper.createParents(path, acl);
+        }
+        writes.add(new ZkMultiOperation.CreateNode(path, data, acl, CreateMode.PERSISTENT));
+      }
+    });
     String operation = "reset the offsets of group " + group.id();
     for (List<ZkMultiOperation> batch : RequestBatches.of(writes, WRITES_PER_MULTI)) {
       zooKeeper.multi(batch, operation);

@@ -241,10 +241,8 @@ public record AmqpHealth(
     List<AffectedResource> queues =
         client.get("/queues?disable_stats=true&columns=vhost,name,state").stream()
             .filter(queue -> isUnavailable(queue.text("state")))
-            .map(
-                queue ->
-                    new AffectedResource(
-                        ResourceKind.QUEUE, queue.text("name"), queue.text("vhost")))
+            .map(queue ->
+                new AffectedResource(ResourceKind.QUEUE, queue.text("name"), queue.text("vhost")))
             .toList();
     if (!queues.isEmpty()) {
       int listed = Math.min(queues.size(), MAX_LISTED);

@@ -77,12 +77,11 @@ public record BrokerHealth(
       }
     }
     Map<Integer, BrokerHealth> brokers = new TreeMap<>();
-    replicas.forEach(
-        (id, count) ->
-            brokers.put(
-                id,
-                new BrokerHealth(
-                    id, Status.DOWN, null, null, null, 0, count, List.of(), false, false)));
+    replicas.forEach((id, count) ->
+        brokers.put(
+            id,
+            new BrokerHealth(
+                id, Status.DOWN, null, null, null, 0, count, List.of(), false, false)));
     for (Metadata.Response.Broker broker : metadata.brokers()) {
       int id = broker.nodeId();
       brokers.put(

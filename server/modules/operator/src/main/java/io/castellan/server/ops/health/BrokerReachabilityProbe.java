@@ -46,9 +46,8 @@ final class BrokerReachabilityProbe {
   boolean probe(Metadata.Response metadata) {
     KafkaCall<?, List<LogDir>> call =
         PartitionCalls.logDirs(List.of())
-            .map(
-                response ->
-                    response.results().stream().map(BrokerReachabilityProbe::logDir).toList());
+            .map(response ->
+                response.results().stream().map(BrokerReachabilityProbe::logDir).toList());
     Map<Integer, CompletableFuture<List<LogDir>>> pending = new HashMap<>();
     for (Metadata.Response.Broker broker : metadata.brokers()) {
       if (probed.add(broker.nodeId())) {
@@ -90,11 +89,10 @@ final class BrokerReachabilityProbe {
    */
   static <T> CompletableFuture<T> withTimeout(CompletableFuture<T> request) {
     CompletableFuture<T> limited = request.copy().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    return limited.exceptionallyCompose(
-        failure ->
-            request.isDone()
-                ? request
-                : CompletableFuture.failedFuture(OperationException.unavailable(NO_RESPONSE)));
+    return limited.exceptionallyCompose(failure ->
+        request.isDone()
+            ? request
+            : CompletableFuture.failedFuture(OperationException.unavailable(NO_RESPONSE)));
   }
 
   private static LogDir logDir(DescribeLogDirs.Response.Result result) {

@@ -82,12 +82,11 @@ record BrokerSurvey(
       }
       List<Integer> caughtUp =
           quorum.voters().stream()
-              .filter(
-                  voter ->
-                      voter.id() == quorum.leaderId()
-                          || (voter.sinceCaughtUpMs() != null
-                              && voter.sinceCaughtUpMs() < waitedMs
-                              && requireNonNullElse(voter.sinceFetchMs(), 0L) >= 0))
+              .filter(voter ->
+                  voter.id() == quorum.leaderId()
+                      || (voter.sinceCaughtUpMs() != null
+                          && voter.sinceCaughtUpMs() < waitedMs
+                          && requireNonNullElse(voter.sinceFetchMs(), 0L) >= 0))
               .map(QuorumHealth.Replica::id)
               .toList();
       if (caughtUp.size() == quorum.voters().size() || waitedMs >= QuorumView.MAX_VOTER_LAG_MS) {

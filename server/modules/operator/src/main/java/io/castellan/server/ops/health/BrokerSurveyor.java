@@ -92,14 +92,13 @@ final class BrokerSurveyor {
     }
     pending.replaceAll((id, request) -> BrokerReachabilityProbe.withTimeout(request));
     Map<Integer, T> results = new TreeMap<>();
-    pending.forEach(
-        (id, result) -> {
-          try {
-            results.put(id, ClusterClient.await(result));
-          } catch (OperationException e) {
-            throw OperationException.unavailable("Cannot ask broker " + id + ". " + e.getMessage());
-          }
-        });
+    pending.forEach((id, result) -> {
+      try {
+        results.put(id, ClusterClient.await(result));
+      } catch (OperationException e) {
+        throw OperationException.unavailable("Cannot ask broker " + id + ". " + e.getMessage());
+      }
+    });
     return results;
   }
 
@@ -111,12 +110,11 @@ final class BrokerSurveyor {
     return brokers.all().stream()
         .map(PeerReport::id)
         .filter(id -> id != reference)
-        .filter(
-            id ->
-                !brokers.has(reference)
-                    || voters.all().stream()
-                        .anyMatch(
-                            voter -> !voter.isConnected() && brokers.reachesVoter(id, voter.id())))
+        .filter(id ->
+            !brokers.has(reference)
+                || voters.all().stream()
+                    .anyMatch(
+                        voter -> !voter.isConnected() && brokers.reachesVoter(id, voter.id())))
         .map(Long::intValue)
         .findFirst();
   }
@@ -210,15 +208,14 @@ final class BrokerSurveyor {
           MetadataCalls.topics(topics, false).map(view -> MetadataView.of(view, namesController));
       Map<Integer, MetadataView> views =
           askAll(kafka, brokers.stream().filter(id -> id != ANY).toList(), id -> call, false);
-      views.forEach(
-          (id, view) -> {
-            if (!Objects.equals(view.clusterId(), metadata.clusterId())) {
-              throw OperationException.unavailable(
-                  "The address of broker "
-                      + id
-                      + " leads to another cluster. Check its advertised.listeners.");
-            }
-          });
+      views.forEach((id, view) -> {
+        if (!Objects.equals(view.clusterId(), metadata.clusterId())) {
+          throw OperationException.unavailable(
+              "The address of broker "
+                  + id
+                  + " leads to another cluster. Check its advertised.listeners.");
+        }
+      });
       if (brokers.contains(ANY)) {
         views.put(ANY, kafka.sendToAnyBroker(call));
       }

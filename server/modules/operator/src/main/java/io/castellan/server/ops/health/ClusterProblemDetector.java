@@ -319,10 +319,8 @@ public final class ClusterProblemDetector {
           withoutSpare.add(
               name,
               isr.stream()
-                  .filter(
-                      id ->
-                          !StopRule.partition(id, name, partition.replicaNodes(), isr, minIsr)
-                              .isSafe())
+                  .filter(id ->
+                      !StopRule.partition(id, name, partition.replicaNodes(), isr, minIsr).isSafe())
                   .toList());
           if (isr.size() < minIsr) {
             underMinIsr.add(name, blockedCauses.explain(partition.leaderId(), outOfSync));
@@ -528,9 +526,8 @@ public final class ClusterProblemDetector {
     return broker.logDirs().isEmpty()
         || broker.logDirs().stream()
             .filter(BrokerHealth.LogDir::online)
-            .anyMatch(
-                directory ->
-                    Objects.requireNonNullElse(directory.usedPercent(), 0) < DISK_WARNING_PERCENT);
+            .anyMatch(directory ->
+                Objects.requireNonNullElse(directory.usedPercent(), 0) < DISK_WARNING_PERCENT);
   }
 
   private static String spaceRemedy(boolean canMove) {

@@ -35,12 +35,11 @@ final class EnsembleLinkProbe {
             .toList();
     List<HostPort> able = new ArrayList<>();
     send(client, "srvr", voters, skipped)
-        .forEach(
-            (server, srvr) -> {
-              if (hasLink(srvr.text())) {
-                able.add(server);
-              }
-            });
+        .forEach((server, srvr) -> {
+          if (hasLink(srvr.text())) {
+            able.add(server);
+          }
+        });
     Map<HostPort, PeerReports> reports = new HashMap<>();
     Map<HostPort, Response> links = send(client, "link", able, skipped);
     links.forEach((server, link) -> reports.put(server, PeerReports.parse(link.text())));
@@ -49,9 +48,8 @@ final class EnsembleLinkProbe {
       List<String> unchecked =
           members.stream()
               .filter(member -> voters.contains(member.address()))
-              .filter(
-                  member ->
-                      reports.getOrDefault(member.address(), PeerReports.NONE).all().isEmpty())
+              .filter(member ->
+                  reports.getOrDefault(member.address(), PeerReports.NONE).all().isEmpty())
               .map(member -> String.valueOf(member.id() != null ? member.id() : member.address()))
               .toList();
       skipped.add(
@@ -69,16 +67,15 @@ final class EnsembleLinkProbe {
       List<HostPort> servers,
       List<SkippedHealthCheck> skipped) {
     Map<HostPort, Response> responses = client.send(word, servers);
-    responses.forEach(
-        (server, response) -> {
-          if (response.failure() != null) {
-            skipped.add(
-                new SkippedHealthCheck(
-                    "The links of ZooKeeper server " + server,
-                    word + " failed: " + response.failure() + ".",
-                    ClusterProblemKind.LINK_DOWN));
-          }
-        });
+    responses.forEach((server, response) -> {
+      if (response.failure() != null) {
+        skipped.add(
+            new SkippedHealthCheck(
+                "The links of ZooKeeper server " + server,
+                word + " failed: " + response.failure() + ".",
+                ClusterProblemKind.LINK_DOWN));
+      }
+    });
     return responses;
   }
 

@@ -105,13 +105,10 @@ record EnsembleSurvey(
       List<SkippedHealthCheck> skipped = new ArrayList<>();
       status
           .warnings()
-          .forEach(
-              warning ->
-                  skipped.add(
-                      new SkippedHealthCheck(
-                          "Some ZooKeeper servers",
-                          warning,
-                          ClusterProblemKind.ENSEMBLE_MEMBER_DOWN)));
+          .forEach(warning ->
+              skipped.add(
+                  new SkippedHealthCheck(
+                      "Some ZooKeeper servers", warning, ClusterProblemKind.ENSEMBLE_MEMBER_DOWN)));
       List<StateUsage> state =
           new StateUsageProbe(LocalServerStatusProvider.NONE)
               .remote(session, status.members(), skipped);
@@ -143,15 +140,13 @@ record EnsembleSurvey(
     return brokers
         .setting(HealthTarget.ZOOKEEPER)
         .map(WebConsoleZkConnectionConfig::parse)
-        .filter(
-            access ->
-                isLocal
-                    || access.servers().stream()
-                        .noneMatch(server -> server.host().matches("localhost|127\\..*|::1")))
-        .orElseThrow(
-            () ->
-                OperationException.unavailable(
-                    "The cluster uses ZooKeeper, whose address is not known." + REMEDY));
+        .filter(access ->
+            isLocal
+                || access.servers().stream()
+                    .noneMatch(server -> server.host().matches("localhost|127\\..*|::1")))
+        .orElseThrow(() ->
+            OperationException.unavailable(
+                "The cluster uses ZooKeeper, whose address is not known." + REMEDY));
   }
 
   private static boolean isLocal(String host) {

@@ -73,11 +73,10 @@ final class FencedBrokerProbe {
     return client
         .send(MetadataCalls.brokers())
         .orTimeout(TIMEOUT_MS, TimeUnit.MILLISECONDS)
-        .thenCompose(
-            own ->
-                Objects.equals(own.clusterId(), clusterId)
-                    ? askReport(client, broker.brokerId(), isListed(broker, own))
-                    : completedFuture(Optional.<PeerReport>empty()))
+        .thenCompose(own ->
+            Objects.equals(own.clusterId(), clusterId)
+                ? askReport(client, broker.brokerId(), isListed(broker, own))
+                : completedFuture(Optional.<PeerReport>empty()))
         .exceptionally(isDown -> Optional.empty())
         .whenComplete((report, failure) -> client.close());
   }
@@ -87,10 +86,9 @@ final class FencedBrokerProbe {
       KafkaSender client, int id, boolean listsItself) {
     return ReportCalls.askOnce(client, id)
         .exceptionally(failure -> PeerReports.NONE)
-        .thenApply(
-            reports ->
-                Optional.of(reports.get(id))
-                    .filter(own -> own.fault().isEmpty() && (listsItself || !own.isConnected())));
+        .thenApply(reports ->
+            Optional.of(reports.get(id))
+                .filter(own -> own.fault().isEmpty() && (listsItself || !own.isConnected())));
   }
 
   private static boolean isListed(Broker broker, Metadata.Response metadata) {

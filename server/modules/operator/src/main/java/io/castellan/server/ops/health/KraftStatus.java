@@ -46,12 +46,11 @@ public record KraftStatus(
         fenced == null
             ? null
             : fenced.stream()
-                .map(
-                    broker ->
-                        new FencedBroker(
-                            broker.brokerId(),
-                            new HostPort(broker.host(), broker.port()).toString(),
-                            broker.rack()))
+                .map(broker ->
+                    new FencedBroker(
+                        broker.brokerId(),
+                        new HostPort(broker.host(), broker.port()).toString(),
+                        broker.rack()))
                 .toList(),
         features(versions));
   }
@@ -62,13 +61,12 @@ public record KraftStatus(
         .finalizedFeatures()
         .forEach(feature -> levels.put(feature.name(), (int) feature.maxVersionLevel()));
     return versions.supportedFeatures().stream()
-        .map(
-            feature ->
-                new Feature(
-                    feature.name(),
-                    levels.getOrDefault(feature.name(), 0),
-                    feature.minVersion(),
-                    feature.maxVersion()))
+        .map(feature ->
+            new Feature(
+                feature.name(),
+                levels.getOrDefault(feature.name(), 0),
+                feature.minVersion(),
+                feature.maxVersion()))
         .sorted(Comparator.comparing(Feature::name))
         .toList();
   }

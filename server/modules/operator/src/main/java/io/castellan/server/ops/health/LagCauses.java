@@ -74,12 +74,8 @@ final class LagCauses {
           .append(
               followersByLeader.entrySet().stream()
                   .limit(MAX_LEADERS)
-                  .map(
-                      link ->
-                          "from "
-                              + names("broker", link.getValue())
-                              + " to broker "
-                              + link.getKey())
+                  .map(link ->
+                      "from " + names("broker", link.getValue()) + " to broker " + link.getKey())
                   .collect(Collectors.joining(", and ")))
           .append(followersByLeader.size() > MAX_LEADERS ? ", among others." : ".");
     }

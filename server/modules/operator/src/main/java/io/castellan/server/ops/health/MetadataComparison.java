@@ -88,25 +88,21 @@ final class MetadataComparison {
   /** Takes later views of the reference and of all {@link #suspects}. */
   void update(Map<Integer, MetadataView> later) {
     MetadataView current = requireNonNull(later.get(reference));
-    open.forEach(
-        (id, items) -> {
-          MetadataView view = requireNonNull(later.get(id));
-          items.removeIf(
-              item ->
-                  current.hashOf(item) == null
-                      || Objects.equals(view.hashOf(item), current.hashOf(item))
-                      || !Objects.equals(view.hashOf(item), view(id).hashOf(item)));
-        });
+    open.forEach((id, items) -> {
+      MetadataView view = requireNonNull(later.get(id));
+      items.removeIf(item ->
+          current.hashOf(item) == null
+              || Objects.equals(view.hashOf(item), current.hashOf(item))
+              || !Objects.equals(view.hashOf(item), view(id).hashOf(item)));
+    });
     open.values().removeIf(Set::isEmpty);
   }
 
   /** Returns, for each of the {@link #suspects}, one item in which it differs. */
   Map<Integer, String> differences() {
     Map<Integer, String> examples = new TreeMap<>();
-    open.forEach(
-        (id, items) ->
-            examples.put(
-                id, (MetadataView.isTopic(items.first()) ? "topic " : "") + items.first()));
+    open.forEach((id, items) ->
+        examples.put(id, (MetadataView.isTopic(items.first()) ? "topic " : "") + items.first()));
     return examples;
   }
 }

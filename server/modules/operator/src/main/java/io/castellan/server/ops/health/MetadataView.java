@@ -63,13 +63,12 @@ record MetadataView(@Nullable String clusterId, int controller, Map<String, Item
   /** Returns whether the other broker knows of a leader election that this one has missed. */
   boolean isBehind(MetadataView other) {
     return items.entrySet().stream()
-        .anyMatch(
-            own -> {
-              Item theirs = other.items.get(own.getKey());
-              return theirs != null
-                  && theirs.id.equals(own.getValue().id)
-                  && theirs.epochs > own.getValue().epochs;
-            });
+        .anyMatch(own -> {
+          Item theirs = other.items.get(own.getKey());
+          return theirs != null
+              && theirs.id.equals(own.getValue().id)
+              && theirs.epochs > own.getValue().epochs;
+        });
   }
 
   /** Brokers list nodes and partitions in different orders, so their hashes are added. */

@@ -95,12 +95,11 @@ final class MinIsrLookup {
     var call = ConfigCalls.describe(ConfigTarget.topic(inheriting.iterator().next()), List.of(KEY));
     try {
       BrokerSurveyor.askAll(survey.kafka(), survey.responding(), id -> call, false)
-          .forEach(
-              (id, config) -> {
-                if (inherits(config)) {
-                  value(config).ifPresent(value -> values.put(id, value));
-                }
-              });
+          .forEach((id, config) -> {
+            if (inherits(config)) {
+              value(config).ifPresent(value -> values.put(id, value));
+            }
+          });
     } catch (OperationException e) {
       skipped.add(
           new SkippedHealthCheck(

@@ -140,10 +140,9 @@ final class NetworkProblems {
     return kafka.metadata().topics().stream()
         .map(Metadata.Response.Topic::partitions)
         .flatMap(List::stream)
-        .filter(
-            partition ->
-                partition.isrNodes().stream()
-                    .anyMatch(id -> !reports.reachesBroker(id, partition.leaderId())))
+        .filter(partition ->
+            partition.isrNodes().stream()
+                .anyMatch(id -> !reports.reachesBroker(id, partition.leaderId())))
         .count();
   }
 

@@ -58,14 +58,9 @@ public record QuorumHealth(
     Function<List<ReplicaState>, List<Replica>> describe =
         replicas ->
             replicas.stream()
-                .map(
-                    replica ->
-                        describe(
-                            replica,
-                            addresses.get(replica.replicaId()),
-                            quorum.leaderId(),
-                            nowMs,
-                            end))
+                .map(replica ->
+                    describe(
+                        replica, addresses.get(replica.replicaId()), quorum.leaderId(), nowMs, end))
                 .sorted(Comparator.comparingInt(Replica::id))
                 .toList();
     return new QuorumHealth(

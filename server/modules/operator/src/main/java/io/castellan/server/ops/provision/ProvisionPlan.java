@@ -63,11 +63,9 @@ final class ProvisionPlan {
     /** Returns the mechanisms that the user lacks, or has with other iterations. */
     List<String> differences() {
       return passwords.stream()
-          .filter(
-              each ->
-                  each.iterations() == null
-                      || !present.contains(
-                          new ScramUser(name, each.mechanism(), each.iterations())))
+          .filter(each ->
+              each.iterations() == null
+                  || !present.contains(new ScramUser(name, each.mechanism(), each.iterations())))
           .map(NewPassword::mechanism)
           .toList();
     }
@@ -114,12 +112,11 @@ final class ProvisionPlan {
   List<List<TopicDraft>> topicBatches() {
     int largest =
         newTopics.stream()
-            .mapToInt(
-                topic ->
-                    topic.config().size()
-                        + (topic.partitions() == TopicDraft.DEFAULT
-                            ? DEFAULT_PARTITIONS
-                            : topic.partitions()))
+            .mapToInt(topic ->
+                topic.config().size()
+                    + (topic.partitions() == TopicDraft.DEFAULT
+                        ? DEFAULT_PARTITIONS
+                        : topic.partitions()))
             .max()
             .orElse(1);
     return RequestBatches.of(newTopics, Math.max(1, RECORDS_PER_REQUEST / largest));
@@ -146,10 +143,9 @@ final class ProvisionPlan {
     Set<AclBinding> stored =
         new HashSet<>(
             AclOperations.list(kafka, null, null, unknownKind -> {})
-                .orElseThrow(
-                    () ->
-                        OperationException.conflict(
-                            "The cluster has no authorizer for the ACLs. See authorizer.class.name.")));
+                .orElseThrow(() ->
+                    OperationException.conflict(
+                        "The cluster has no authorizer for the ACLs. See authorizer.class.name.")));
     wanted.forEach(acl -> (stored.contains(acl) ? presentAcls : newAcls).add(acl));
     newAcls.sort(Comparator.comparing(acl -> acl.permission() != AclBinding.Permission.DENY));
   }
@@ -200,37 +196,32 @@ final class ProvisionPlan {
         .sendToController(PartitionCalls.reassignments(ADMIN_TIMEOUT_MS))
         .value()
         .stream()
-        .anyMatch(
-            move ->
-                move.partition().topic().equals(wanted.name())
-                    && move.to().size() == wanted.replicas());
+        .anyMatch(move ->
+            move.partition().topic().equals(wanted.name())
+                && move.to().size() == wanted.replicas());
   }
 
   private void compareUsers(Map<String, List<NewPassword>> wanted) {
     List<ScramUser> stored = wanted.isEmpty() ? List.of() : UserOperations.list(kafka);
-    wanted.forEach(
-        (name, passwords) -> {
-          List<ScramUser> own = stored.stream().filter(user -> user.name().equals(name)).toList();
-          String objection = own.isEmpty() ? UserOperations.objection(name) : null;
-          if (objection == null) {
-            users.add(
-                new UserChange(
-                    name,
-                    passwords.stream().map(each -> keepingIterations(each, own)).toList(),
-                    own));
-          } else {
-            refusedUsers.put(name, objection);
-          }
-        });
+    wanted.forEach((name, passwords) -> {
+      List<ScramUser> own = stored.stream().filter(user -> user.name().equals(name)).toList();
+      String objection = own.isEmpty() ? UserOperations.objection(name) : null;
+      if (objection == null) {
+        users.add(
+            new UserChange(
+                name, passwords.stream().map(each -> keepingIterations(each, own)).toList(), own));
+      } else {
+        refusedUsers.put(name, objection);
+      }
+    });
   }
 
   private static NewPassword keepingIterations(NewPassword wanted, List<ScramUser> own) {
     return own.stream()
         .filter(user -> wanted.iterations() == null && user.mechanism().equals(wanted.mechanism()))
-        .map(
-            user ->
-                new NewPassword(
-                    wanted.name(), wanted.mechanism(), wanted.password(), user.iterations()))
+        .map(user ->
+            new NewPassword(
+                wanted.name(), wanted.mechanism(), wanted.password(), user.iterations()))
         .findFirst()
         .orElse(wanted);
   }

@@ -74,17 +74,16 @@ public final class Provisioner {
 
   /** Makes a pass, and returns why items are still pending. */
   public List<String> apply() {
-    return pass(
-        plan -> {
-          var barrier = new ChangeBarrier(kafka.cluster(), ADMIN_TIMEOUT_MS, notices);
-          createAcls(plan, barrier);
-          // The file may give this client the permission that it needs for the rest.
-          ProvisionPlan rest = plan.lacksPermission && !plan.newAcls.isEmpty() ? plan() : plan;
-          settle(rest);
-          rest.alterations.forEach(each -> alter(each, barrier));
-          rest.topicBatches().forEach(batch -> create(batch, barrier));
-          rest.users.forEach(user -> setPasswords(user, barrier));
-        });
+    return pass(plan -> {
+      var barrier = new ChangeBarrier(kafka.cluster(), ADMIN_TIMEOUT_MS, notices);
+      createAcls(plan, barrier);
+      // The file may give this client the permission that it needs for the rest.
+      ProvisionPlan rest = plan.lacksPermission && !plan.newAcls.isEmpty() ? plan() : plan;
+      settle(rest);
+      rest.alterations.forEach(each -> alter(each, barrier));
+      rest.topicBatches().forEach(batch -> create(batch, barrier));
+      rest.users.forEach(user -> setPasswords(user, barrier));
+    });
   }
 
   /**
@@ -92,14 +91,13 @@ public final class Provisioner {
    * and configs. A user who would only get its password again counts as unchanged.
    */
   public List<String> preview() {
-    return pass(
-        plan -> {
-          plan.newAcls.forEach(acl -> finishAcl(acl, Status.CREATED, ""));
-          settle(plan);
-          plan.alterations.forEach(this::preview);
-          plan.topicBatches().forEach(this::preview);
-          plan.users.forEach(this::preview);
-        });
+    return pass(plan -> {
+      plan.newAcls.forEach(acl -> finishAcl(acl, Status.CREATED, ""));
+      settle(plan);
+      plan.alterations.forEach(this::preview);
+      plan.topicBatches().forEach(this::preview);
+      plan.users.forEach(this::preview);
+    });
   }
 
   public int pending() {
@@ -183,16 +181,15 @@ public final class Provisioner {
     kafka
         .cluster()
         .sendToController(TopicAdminCalls.create(batch, ADMIN_TIMEOUT_MS, validateOnly))
-        .forEach(
-            (name, error) -> {
-              if (!error.failed()) {
-                accepted.add(name);
-              } else if (isTransient(error)) {
-                obstacles.add(error.describe("create topic " + name));
-              } else {
-                finishTopic(name, Status.REFUSED, error.describe("create it"));
-              }
-            });
+        .forEach((name, error) -> {
+          if (!error.failed()) {
+            accepted.add(name);
+          } else if (isTransient(error)) {
+            obstacles.add(error.describe("create topic " + name));
+          } else {
+            finishTopic(name, Status.REFUSED, error.describe("create it"));
+          }
+        });
     return accepted;
   }
 

@@ -129,20 +129,19 @@ final class FilterExpression {
     Map<String, Optional<Object>> variables = new HashMap<>();
     CelVariableResolver resolver =
         name -> variables.computeIfAbsent(name, n -> Optional.ofNullable(variable(n, record)));
-    return timer.run(
-        () -> {
-          try {
-            if (program.trace(resolver, (step, result) -> timer.check()) instanceof Boolean match) {
-              evaluatedAny = true;
-              return match;
-            }
-            onError("its result is not true or false");
-          } catch (CelEvaluationException e) {
-            timer.check(); // CEL wraps the timer's exception.
-            onError(String.valueOf(e.getMessage()));
-          }
-          return false;
-        });
+    return timer.run(() -> {
+      try {
+        if (program.trace(resolver, (step, result) -> timer.check()) instanceof Boolean match) {
+          evaluatedAny = true;
+          return match;
+        }
+        onError("its result is not true or false");
+      } catch (CelEvaluationException e) {
+        timer.check(); // CEL wraps the timer's exception.
+        onError(String.valueOf(e.getMessage()));
+      }
+      return false;
+    });
   }
 
   private void onError(String message) {

@@ -49,34 +49,31 @@ public final class GroupBookmark {
   public Map<PartitionId, Long> resume(Map<PartitionId, Long> defaults, boolean commits)
       throws InterruptedException {
     stored.putAll(
-        tracker.retrying(
-            () -> {
-              var fetched =
-                  admin.askCoordinator(
-                      group, OffsetCalls.fetch(group), OffsetCalls.FetchedOffsets::error);
-              fetched
-                  .error()
-                  .or(AdminError.first(fetched.failures()))
-                  .check("read the offsets of group " + group);
-              return fetched.offsets();
-            }));
+        tracker.retrying(() -> {
+          var fetched =
+              admin.askCoordinator(
+                  group, OffsetCalls.fetch(group), OffsetCalls.FetchedOffsets::error);
+          fetched
+              .error()
+              .or(AdminError.first(fetched.failures()))
+              .check("read the offsets of group " + group);
+          return fetched.offsets();
+        }));
     Map<PartitionId, OffsetCalls.GroupOffset> offsets = new HashMap<>();
-    defaults.forEach(
-        (id, offset) ->
-            offsets.put(id, stored.getOrDefault(id, new OffsetCalls.GroupOffset(offset, ""))));
+    defaults.forEach((id, offset) ->
+        offsets.put(id, stored.getOrDefault(id, new OffsetCalls.GroupOffset(offset, ""))));
     tracker
         .offsets(defaults.keySet(), TopicCalls.LATEST, false)
-        .forEach(
-            (id, end) -> {
-              if (requireNonNull(offsets.get(id)).offset() > end) {
-                throw OperationException.conflict(
-                    "The offset of group "
-                        + group
-                        + " is beyond the end of "
-                        + id
-                        + ". Move it with castellan group seek.");
-              }
-            });
+        .forEach((id, end) -> {
+          if (requireNonNull(offsets.get(id)).offset() > end) {
+            throw OperationException.conflict(
+                "The offset of group "
+                    + group
+                    + " is beyond the end of "
+                    + id
+                    + ". Move it with castellan group seek.");
+          }
+        });
     resumed = defaults.keySet().stream().anyMatch(stored::containsKey);
     if (commits) {
       commit(offsets);
@@ -104,13 +101,12 @@ public final class GroupBookmark {
   /** Commits the positions that have changed. */
   public void save(Map<PartitionId, Long> positions) throws InterruptedException {
     Map<PartitionId, OffsetCalls.GroupOffset> changed = new HashMap<>();
-    positions.forEach(
-        (id, offset) -> {
-          var old = stored.get(id);
-          if (old == null || old.offset() != offset) {
-            changed.put(id, new OffsetCalls.GroupOffset(offset, ""));
-          }
-        });
+    positions.forEach((id, offset) -> {
+      var old = stored.get(id);
+      if (old == null || old.offset() != offset) {
+        changed.put(id, new OffsetCalls.GroupOffset(offset, ""));
+      }
+    });
     commit(changed);
   }
 
@@ -125,20 +121,18 @@ public final class GroupBookmark {
             ? OffsetCalls.commit(group, offsets)
             : OffsetCalls.commit(group, member.id, member.memberId, offsets);
     stored.putAll(
-        tracker.retrying(
-            () -> {
-              AdminError error =
-                  AdminError.first(admin.askCoordinator(group, call, AdminError::first));
-              if (error.is(
-                  ErrorCode.UNKNOWN_MEMBER_ID,
-                  ErrorCode.ILLEGAL_GENERATION,
-                  ErrorCode.REBALANCE_IN_PROGRESS)) {
-                onRefusal();
-                return Map.of();
-              }
-              error.check("commit the offsets of group " + group);
-              return offsets;
-            }));
+        tracker.retrying(() -> {
+          AdminError error = AdminError.first(admin.askCoordinator(group, call, AdminError::first));
+          if (error.is(
+              ErrorCode.UNKNOWN_MEMBER_ID,
+              ErrorCode.ILLEGAL_GENERATION,
+              ErrorCode.REBALANCE_IN_PROGRESS)) {
+            onRefusal();
+            return Map.of();
+          }
+          error.check("commit the offsets of group " + group);
+          return offsets;
+        }));
   }
 
   private void onRefusal() {

@@ -175,9 +175,8 @@ public final class GroupSession implements AutoCloseable {
     ClusterException.check(synced.errorCode(), null, attempt);
     Set<PartitionId> partitions = new TreeSet<>();
     Assignments.ofClassic(synced.assignment())
-        .forEach(
-            (topic, indexes) ->
-                indexes.forEach(index -> partitions.add(new PartitionId(topic, index))));
+        .forEach((topic, indexes) ->
+            indexes.forEach(index -> partitions.add(new PartitionId(topic, index))));
     partitions.removeIf(id -> !topics.contains(id.topic()));
     return new Generation(joined, partitions, counts);
   }

@@ -33,15 +33,14 @@ final class LeaderAssignor {
       String assignor, Map<String, Subscription> members, Map<String, Integer> counts) {
     Map<String, List<PartitionId>> assigned = new LinkedHashMap<>();
     Map<PartitionId, String> owners = new HashMap<>();
-    members.forEach(
-        (member, subscription) -> {
-          assigned.put(member, new ArrayList<>());
-          for (var owned : subscription.ownedPartitions()) {
-            owned
-                .partitions()
-                .forEach(index -> owners.put(new PartitionId(owned.topic(), index), member));
-          }
-        });
+    members.forEach((member, subscription) -> {
+      assigned.put(member, new ArrayList<>());
+      for (var owned : subscription.ownedPartitions()) {
+        owned
+            .partitions()
+            .forEach(index -> owners.put(new PartitionId(owned.topic(), index), member));
+      }
+    });
     int turn = 0;
     for (var topic : new TreeMap<>(counts).entrySet()) {
       List<String> readers =

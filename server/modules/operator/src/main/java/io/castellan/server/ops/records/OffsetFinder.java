@@ -66,14 +66,13 @@ public final class OffsetFinder {
       ends.keySet().stream()
           .filter(id -> at(offsets, id) == at(stable, id) && at(stable, id) < at(written, id))
           .min(Comparator.naturalOrder())
-          .ifPresent(
-              id ->
-                  tracker.notice(
-                      "Reading stops at an open transaction, at offset "
-                          + at(stable, id)
-                          + " of "
-                          + id
-                          + ". castellan transaction list shows whether it hangs."));
+          .ifPresent(id ->
+              tracker.notice(
+                  "Reading stops at an open transaction, at offset "
+                      + at(stable, id)
+                      + " of "
+                      + id
+                      + ". castellan transaction list shows whether it hangs."));
     }
     return offsets;
   }
@@ -121,11 +120,10 @@ public final class OffsetFinder {
       BiConsumer<PartitionId, Record> action)
       throws IOException, InterruptedException {
     new RangeReader(tracker, new ReadRange(from, to, false, readCommitted))
-        .read(
-            (id, record) -> {
-              action.accept(id, record);
-              return true;
-            });
+        .read((id, record) -> {
+          action.accept(id, record);
+          return true;
+        });
   }
 
   private Map<PartitionId, Long> find(ReadBound bound) throws InterruptedException {

@@ -171,31 +171,26 @@ public final class RangeReader {
 
   private void sendFetches() {
     Map<Integer, Map<PartitionId, ConsumerFetchSession.Place>> wanted = new HashMap<>();
-    fetchOffsets.forEach(
-        (id, offset) -> {
-          PartitionLeaders.Leader leader = tracker.leader(id);
-          if (!leader.exists()) {
-            pause(id, TopicTracker.noLeader(id));
-          } else if (!paused.contains(id) && !fetcher.isFetching(leader.id())) {
-            // After an unclean election, the same offsets may have other records (KIP-320).
-            Epochs last = epochs.get(id);
-            int lastEpoch = last == null || last.fetched == leader.epoch() ? -1 : last.appended;
-            wanted
-                .computeIfAbsent(leader.id(), broker -> new HashMap<>())
-                .put(
-                    id,
-                    new ConsumerFetchSession.Place(
-                        leader.topicId(), leader.epoch(), offset, lastEpoch));
-          }
-        });
+    fetchOffsets.forEach((id, offset) -> {
+      PartitionLeaders.Leader leader = tracker.leader(id);
+      if (!leader.exists()) {
+        pause(id, TopicTracker.noLeader(id));
+      } else if (!paused.contains(id) && !fetcher.isFetching(leader.id())) {
+        // After an unclean election, the same offsets may have other records (KIP-320).
+        Epochs last = epochs.get(id);
+        int lastEpoch = last == null || last.fetched == leader.epoch() ? -1 : last.appended;
+        wanted
+            .computeIfAbsent(leader.id(), broker -> new HashMap<>())
+            .put(
+                id,
+                new ConsumerFetchSession.Place(
+                    leader.topicId(), leader.epoch(), offset, lastEpoch));
+      }
+    });
     int fetches = fetcher.inFlight() + wanted.size();
-    wanted.forEach(
-        (broker, places) ->
-            fetcher.fetch(
-                broker,
-                places,
-                Math.min(FETCH_BYTES, ALL_FETCHES_BYTES / fetches),
-                RangeReader::copy));
+    wanted.forEach((broker, places) ->
+        fetcher.fetch(
+            broker, places, Math.min(FETCH_BYTES, ALL_FETCHES_BYTES / fetches), RangeReader::copy));
   }
 
   private static TopicCalls.Fetched copy(PartitionId id, Fetch.Response.PartitionData data) {

@@ -103,14 +103,13 @@ public final class RecordFilter {
     return field -> {
       String text = field.text();
       return text != null
-          && timer.run(
-              () -> {
-                if (regex.find(timer.guard(text))) {
-                  return true;
-                }
-                String indented = expectsSpace ? JsonIndenter.indent(text) : null;
-                return indented != null && regex.find(timer.guard(indented));
-              });
+          && timer.run(() -> {
+            if (regex.find(timer.guard(text))) {
+              return true;
+            }
+            String indented = expectsSpace ? JsonIndenter.indent(text) : null;
+            return indented != null && regex.find(timer.guard(indented));
+          });
     };
   }
 

@@ -63,16 +63,15 @@ public final class TopicTracker {
     update(cluster.metadata(this.topics));
     for (String topic : topics) {
       var first = new PartitionId(topic, 0);
-      retrying(
-          () -> {
-            if (!partitions().contains(first)) {
-              refresh();
-            }
-            if (!partitions().contains(first)) {
-              throw noLeader(first);
-            }
-            return first;
-          });
+      retrying(() -> {
+        if (!partitions().contains(first)) {
+          refresh();
+        }
+        if (!partitions().contains(first)) {
+          throw noLeader(first);
+        }
+        return first;
+      });
     }
   }
 
@@ -166,29 +165,27 @@ public final class TopicTracker {
   Map<PartitionId, Long> offsets(Collection<PartitionId> ids, long timestamp, boolean readCommitted)
       throws InterruptedException {
     Map<PartitionId, Long> offsets = new HashMap<>();
-    return retrying(
-        () -> {
-          Map<PartitionId, Long> asked = PartitionLeaders.at(ids, timestamp);
-          asked.keySet().removeAll(offsets.keySet());
-          for (PartitionId id : asked.keySet()) {
-            if (!leader(id).exists()) {
-              throw noLeader(id);
-            }
-          }
-          leaders
-              .find(
-                  asked,
-                  readCommitted,
-                  (led, failure) -> {
-                    throw failure;
-                  })
-              .forEach(
-                  (id, found) -> {
-                    ClusterException.check(found.error().code(), null, "find the offsets of " + id);
-                    offsets.put(id, found.offset());
-                  });
-          return offsets;
-        });
+    return retrying(() -> {
+      Map<PartitionId, Long> asked = PartitionLeaders.at(ids, timestamp);
+      asked.keySet().removeAll(offsets.keySet());
+      for (PartitionId id : asked.keySet()) {
+        if (!leader(id).exists()) {
+          throw noLeader(id);
+        }
+      }
+      leaders
+          .find(
+              asked,
+              readCommitted,
+              (led, failure) -> {
+                throw failure;
+              })
+          .forEach((id, found) -> {
+            ClusterException.check(found.error().code(), null, "find the offsets of " + id);
+            offsets.put(id, found.offset());
+          });
+      return offsets;
+    });
   }
 
   /** Repeats an idempotent operation, with new metadata, until it succeeds or the time is up. */

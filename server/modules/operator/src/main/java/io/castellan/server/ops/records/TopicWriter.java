@@ -94,12 +94,11 @@ public final class TopicWriter {
     this.topic = topic;
     this.compression = compression;
     producer =
-        tracker.retrying(
-            () -> {
-              var response = tracker.cluster().sendToAnyBroker(TopicCalls.initProducerId());
-              ClusterException.check(response.errorCode(), null, "produce to topic " + topic);
-              return response;
-            });
+        tracker.retrying(() -> {
+          var response = tracker.cluster().sendToAnyBroker(TopicCalls.initProducerId());
+          ClusterException.check(response.errorCode(), null, "produce to topic " + topic);
+          return response;
+        });
     addPartitions();
     stickyPartition = ThreadLocalRandom.current().nextInt(partitions.size());
   }
@@ -267,12 +266,11 @@ public final class TopicWriter {
 
   private void send(int brokerId, Map<PartitionOutbox, PartitionOutbox.Batch> batches) {
     Map<PartitionId, ByteBuf> encoded = new HashMap<>();
-    batches.forEach(
-        (partition, batch) -> {
-          encoded.put(partition.id, encode(batch));
-          active.remove(partition);
-          active.add(partition);
-        });
+    batches.forEach((partition, batch) -> {
+      encoded.put(partition.id, encode(batch));
+      active.remove(partition);
+      active.add(partition);
+    });
     requestsInFlight.merge(brokerId, 1, Integer::sum);
     var request =
         new Request(

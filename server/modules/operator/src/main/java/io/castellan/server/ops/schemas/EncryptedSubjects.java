@@ -17,10 +17,8 @@ public final class EncryptedSubjects {
 
   public static SortedSet<String> of(RegistrySnapshot registry) {
     SortedSet<String> subjects = new TreeSet<>(registry.subjects());
-    subjects.removeIf(
-        name ->
-            registry.scope(name).versions().values().stream()
-                .noneMatch(EncryptedSubjects::encrypts));
+    subjects.removeIf(name ->
+        registry.scope(name).versions().values().stream().noneMatch(EncryptedSubjects::encrypts));
     return subjects;
   }
 

@@ -302,12 +302,9 @@ public final class RegistryClient {
         found
             .path("references")
             .valueStream()
-            .map(
-                r ->
-                    new SchemaReference(
-                        r.path("name").asText(),
-                        r.path("subject").asText(),
-                        r.path("version").asInt()))
+            .map(r ->
+                new SchemaReference(
+                    r.path("name").asText(), r.path("subject").asText(), r.path("version").asInt()))
             .toList());
   }
 

@@ -53,12 +53,11 @@ public final class RegistryConnection {
   /** Creates a connection without sending anything. */
   public RegistryConnection(List<HttpUrl> urls, Map<String, String> properties) {
     Map<String, String> own = new HashMap<>();
-    properties.forEach(
-        (key, value) -> {
-          if (key.startsWith(PREFIX)) {
-            own.put(key.substring(PREFIX.length()), value);
-          }
-        });
+    properties.forEach((key, value) -> {
+      if (key.startsWith(PREFIX)) {
+        own.put(key.substring(PREFIX.length()), value);
+      }
+    });
     TlsContext tls =
         urls.stream().anyMatch(HttpUrl::secure)
                 && own.keySet().stream().anyMatch(key -> key.startsWith("ssl."))
@@ -90,15 +89,14 @@ public final class RegistryConnection {
     Map.of(
             "bearer.auth.logical.cluster", "target-sr-cluster",
             "bearer.auth.identity.pool.id", "Confluent-Identity-Pool-Id")
-        .forEach(
-            (key, header) -> {
-              String value = properties.getOrDefault(key, "").strip();
-              if (!value.matches("[ -~]*")) {
-                throw new ConfigException(key + " has a character that an HTTP header cannot have");
-              } else if (!value.isEmpty()) {
-                headers.put(header, value);
-              }
-            });
+        .forEach((key, header) -> {
+          String value = properties.getOrDefault(key, "").strip();
+          if (!value.matches("[ -~]*")) {
+            throw new ConfigException(key + " has a character that an HTTP header cannot have");
+          } else if (!value.isEmpty()) {
+            headers.put(header, value);
+          }
+        });
     return headers;
   }
 

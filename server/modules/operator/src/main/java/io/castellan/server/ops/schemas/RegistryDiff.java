@@ -28,12 +28,11 @@ public final class RegistryDiff {
     this.present = present;
     present
         .scopes()
-        .forEach(
-            (name, scope) ->
-                scope
-                    .versions()
-                    .values()
-                    .forEach(version -> presentIds.put(new Id(name, version), version)));
+        .forEach((name, scope) ->
+            scope
+                .versions()
+                .values()
+                .forEach(version -> presentIds.put(new Id(name, version), version)));
   }
 
   /** Names a subject or a context in a sentence. */
@@ -50,9 +49,8 @@ public final class RegistryDiff {
       conflict(name)
           .or(() -> versionDifference(name))
           .or(() -> settingDifference(name))
-          .ifPresent(
-              text ->
-                  found.put(name, "In the target's registry, " + title(name) + " " + text + "."));
+          .ifPresent(text ->
+              found.put(name, "In the target's registry, " + title(name) + " " + text + "."));
     }
     return found;
   }

@@ -62,17 +62,16 @@ public final class RegistryExport {
     }
     SortedMap<String, Scope> scopes = new TreeMap<>();
     try {
-      pending.forEach(
-          (name, scope) -> {
-            try {
-              scopes.put(name, ClusterClient.await(scope));
-            } catch (OperationException e) {
-              if (e.isServerFault()) {
-                throw e;
-              }
-              onUnread.accept(name, e.getMessage());
-            }
-          });
+      pending.forEach((name, scope) -> {
+        try {
+          scopes.put(name, ClusterClient.await(scope));
+        } catch (OperationException e) {
+          if (e.isServerFault()) {
+            throw e;
+          }
+          onUnread.accept(name, e.getMessage());
+        }
+      });
     } finally {
       pending.values().forEach(scope -> scope.cancel(false));
     }

@@ -82,13 +82,12 @@ public final class RegistryImport {
             Stream.concat(contexts.stream(), subjects.stream()).filter(name -> !diff.hasMode(name)),
             importing.stream())
         .distinct()
-        .forEach(
-            name ->
-                setMode(
-                    name,
-                    (Contexts.isContext(name) || follows(name) ? diff.wanted : diff.present)
-                        .scope(name)
-                        .mode()));
+        .forEach(name ->
+            setMode(
+                name,
+                (Contexts.isContext(name) || follows(name) ? diff.wanted : diff.present)
+                    .scope(name)
+                    .mode()));
     return hasWritten;
   }
 

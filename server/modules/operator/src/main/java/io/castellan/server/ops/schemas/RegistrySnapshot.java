@@ -57,11 +57,8 @@ public record RegistrySnapshot(SortedMap<String, Scope> scopes) {
     SortedMap<String, Scope> changed = new TreeMap<>(scopes);
     // A registry may show its own mode as that of every subject.
     boolean isShared = scopes.values().stream().map(Scope::mode).distinct().count() == 1;
-    changed.replaceAll(
-        (name, scope) ->
-            isShared || Contexts.isContext(name)
-                ? new Scope(scope.versions, scope.config, "")
-                : scope);
+    changed.replaceAll((name, scope) ->
+        isShared || Contexts.isContext(name) ? new Scope(scope.versions, scope.config, "") : scope);
     return new RegistrySnapshot(changed);
   }
 
@@ -72,20 +69,17 @@ public record RegistrySnapshot(SortedMap<String, Scope> scopes) {
    */
   public RegistrySnapshot withVersionsOf(RegistrySnapshot later, Consumer<String> onReplaced) {
     SortedMap<String, Scope> merged = new TreeMap<>(scopes);
-    later.scopes.forEach(
-        (name, scope) -> {
-          SortedMap<Integer, ObjectNode> versions = new TreeMap<>(scope(name).versions);
-          scope.versions.forEach(
-              (number, version) -> {
-                ObjectNode own =
-                    versions.putIfAbsent(number, version.deepCopy().without("deleted"));
-                if (own != null && !own.path("id").equals(version.path("id"))) {
-                  onReplaced.accept(name);
-                }
-              });
-          Scope settings = scopes.getOrDefault(name, scope);
-          merged.put(name, new Scope(versions, settings.config, settings.mode));
-        });
+    later.scopes.forEach((name, scope) -> {
+      SortedMap<Integer, ObjectNode> versions = new TreeMap<>(scope(name).versions);
+      scope.versions.forEach((number, version) -> {
+        ObjectNode own = versions.putIfAbsent(number, version.deepCopy().without("deleted"));
+        if (own != null && !own.path("id").equals(version.path("id"))) {
+          onReplaced.accept(name);
+        }
+      });
+      Scope settings = scopes.getOrDefault(name, scope);
+      merged.put(name, new Scope(versions, settings.config, settings.mode));
+    });
     return new RegistrySnapshot(merged);
   }
 
@@ -102,12 +96,11 @@ public record RegistrySnapshot(SortedMap<String, Scope> scopes) {
     return version
         .path("references")
         .valueStream()
-        .map(
-            to ->
-                new SchemaReference(
-                    to.path("name").asText(),
-                    Contexts.qualify(Contexts.of(subject), to.path("subject").asText()),
-                    to.path("version").asInt()))
+        .map(to ->
+            new SchemaReference(
+                to.path("name").asText(),
+                Contexts.qualify(Contexts.of(subject), to.path("subject").asText()),
+                to.path("version").asInt()))
         .toList();
   }
 

@@ -96,20 +96,19 @@ public record DescribedTopic(
         total(tiers.values(), PartitionTiers::uploadLag),
         total(tiers.values(), PartitionTiers::remoteSizeBytes),
         sorted.stream()
-            .map(
-                partition -> {
-                  PartitionId id = new PartitionId(name, partition.partitionIndex());
-                  return new PartitionDetails(
-                      partition.partitionIndex(),
-                      partition.leaderId() < 0 ? null : partition.leaderId(),
-                      partition.replicaNodes(),
-                      partition.isrNodes(),
-                      PartitionHealth.of(partition),
-                      starts.get(id),
-                      ends.get(id),
-                      sizes.get(id),
-                      tiers.get(id));
-                })
+            .map(partition -> {
+              PartitionId id = new PartitionId(name, partition.partitionIndex());
+              return new PartitionDetails(
+                  partition.partitionIndex(),
+                  partition.leaderId() < 0 ? null : partition.leaderId(),
+                  partition.replicaNodes(),
+                  partition.isrNodes(),
+                  PartitionHealth.of(partition),
+                  starts.get(id),
+                  ends.get(id),
+                  sizes.get(id),
+                  tiers.get(id));
+            })
             .toList());
   }
 

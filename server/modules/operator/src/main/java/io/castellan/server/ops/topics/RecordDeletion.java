@@ -70,12 +70,11 @@ public record RecordDeletion(
     kafka
         .leaders(List.of(topic))
         .byLeader(offsets.keySet())
-        .forEach(
-            (leader, ids) -> {
-              Map<PartitionId, Long> own = new TreeMap<>();
-              ids.forEach(id -> own.put(id, offsets.get(id)));
-              calls.put(leader, PartitionCalls.deleteRecords(own, TIMEOUT_MS));
-            });
+        .forEach((leader, ids) -> {
+          Map<PartitionId, Long> own = new TreeMap<>();
+          ids.forEach(id -> own.put(id, offsets.get(id)));
+          calls.put(leader, PartitionCalls.deleteRecords(own, TIMEOUT_MS));
+        });
     List<String> failures = new ArrayList<>();
     Map<PartitionId, AdminError> results = new TreeMap<>();
     kafka.sendToEach(calls, failures::add).values().forEach(results::putAll);

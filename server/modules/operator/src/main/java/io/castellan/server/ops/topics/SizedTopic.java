@@ -36,12 +36,10 @@ public record SizedTopic(
     usage.byBroker().values().stream()
         .flatMap(List::stream)
         .flatMap(directory -> directory.topics().stream())
-        .forEach(
-            topic ->
-                topic
-                    .partitions()
-                    .forEach(
-                        replica -> disks.merge(topic.name(), replica.partitionSize(), Long::sum)));
+        .forEach(topic ->
+            topic
+                .partitions()
+                .forEach(replica -> disks.merge(topic.name(), replica.partitionSize(), Long::sum)));
     return topics.stream()
         .sorted(Comparator.comparingLong(topic -> -disks.getOrDefault(topic.name(), -1L)))
         .map(topic -> new SizedTopic(topic, sizes.get(topic.name()), disks.get(topic.name())))

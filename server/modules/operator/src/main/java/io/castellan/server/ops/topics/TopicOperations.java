@@ -84,13 +84,12 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   /** Converts values such as {@code 7d} to the numbers that brokers expect. */
   public static Map<String, String> withoutUnits(Map<String, String> config) {
-    config.forEach(
-        (key, value) -> {
-          if (value.matches("(?s).*[,;\\s][a-z]+(\\.[a-z]+)+=.*")) {
-            throw OperationException.badRequest(
-                "The value of " + key + " has a further key in it. Give each key by itself.");
-          }
-        });
+    config.forEach((key, value) -> {
+      if (value.matches("(?s).*[,;\\s][a-z]+(\\.[a-z]+)+=.*")) {
+        throw OperationException.badRequest(
+            "The value of " + key + " has a further key in it. Give each key by itself.");
+      }
+    });
     Map<String, String> plain = new LinkedHashMap<>(config);
     plain.replaceAll(ConfigUnits::toPlain);
     return plain;

@@ -118,11 +118,10 @@ public record TopicTrim(String topic, List<Cut> cuts) {
             (silent, failure) -> {
               throw failure;
             })
-        .forEach(
-            (id, found) -> {
-              ClusterException.check(found.error().code(), null, "look up the offsets of " + id);
-              offsets.put(id, found.offset());
-            });
+        .forEach((id, found) -> {
+          ClusterException.check(found.error().code(), null, "look up the offsets of " + id);
+          offsets.put(id, found.offset());
+        });
     if (!offsets.keySet().containsAll(ids)) {
       throw OperationException.badResponse(
           "A leader has not reported all its partitions. Nothing was deleted.");

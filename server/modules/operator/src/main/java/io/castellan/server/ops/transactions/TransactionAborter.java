@@ -64,12 +64,11 @@ public record TransactionAborter(KafkaClusterClient kafka) {
                 .map(now -> requireNonNull(now.records()))
                 .filter(now -> now.startOffset() == requireNonNull(seen.records()).startOffset())
                 .findAny()
-                .orElseThrow(
-                    () ->
-                        OperationException.conflict(
-                            gaps.isEmpty()
-                                ? "The " + seen.describe() + " no longer hangs, and was left alone."
-                                : gaps.get(0)));
+                .orElseThrow(() ->
+                    OperationException.conflict(
+                        gaps.isEmpty()
+                            ? "The " + seen.describe() + " no longer hangs, and was left alone."
+                            : gaps.get(0)));
     // A producer that has never ended a transaction here has the coordinator epoch -1.
     var marker =
         TransactionCalls.abort(

@@ -74,10 +74,9 @@ public final class TransactionSearch {
         .filter(id -> !leaders.get(id).exists())
         .sorted()
         .findFirst()
-        .ifPresent(
-            id ->
-                onFailure.accept(
-                    "Partitions without a leader, such as " + id + ", were not searched."));
+        .ifPresent(id ->
+            onFailure.accept(
+                "Partitions without a leader, such as " + id + ", were not searched."));
     Map<Integer, List<PartitionId>> blocked = blockedPartitions();
     return classify(blocked, written(blocked), true).stream()
         .filter(open -> leaders.partitions().contains(open.partition()))
@@ -138,13 +137,12 @@ public final class TransactionSearch {
     Map<Part, Records> lasting = written(blocked);
     lasting
         .entrySet()
-        .removeIf(
-            now -> {
-              Records earlier = before.get(now.getKey());
-              return earlier == null
-                  || earlier.startOffset() != now.getValue().startOffset()
-                  || !producers.contains(now.getKey().producerId);
-            });
+        .removeIf(now -> {
+          Records earlier = before.get(now.getKey());
+          return earlier == null
+              || earlier.startOffset() != now.getValue().startOffset()
+              || !producers.contains(now.getKey().producerId);
+        });
 
     List<OpenTransaction> found = new ArrayList<>();
     listed.values().forEach(each -> addInProgress(each, lasting, found));
@@ -156,18 +154,17 @@ public final class TransactionSearch {
       onGap.accept(
           "Finding hanging transactions needs Describe on the cluster, on __transaction_state and on all transactional ids.");
     }
-    lasting.forEach(
-        (part, records) -> {
-          Listed known = listed.get(part.producerId);
-          found.add(
-              new OpenTransaction(
-                  heardAll && (known != null || seesAll) ? Status.HANGING : Status.UNKNOWN,
-                  known == null ? null : known.state.transactionalId(),
-                  part.producerId,
-                  part.partition,
-                  null,
-                  records));
-        });
+    lasting.forEach((part, records) -> {
+      Listed known = listed.get(part.producerId);
+      found.add(
+          new OpenTransaction(
+              heardAll && (known != null || seesAll) ? Status.HANGING : Status.UNKNOWN,
+              known == null ? null : known.state.transactionalId(),
+              part.producerId,
+              part.partition,
+              null,
+              records));
+    });
     return found;
   }
 

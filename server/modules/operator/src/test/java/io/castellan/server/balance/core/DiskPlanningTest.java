@@ -293,9 +293,8 @@ class DiskPlanningTest {
     addBroker(
         1,
         Stream.of("/a", "/b")
-            .map(
-                path ->
-                    new Disk(List.of(path), List.of(path), 100 * GIB, 0, 0, Disk.Sharing.UNKNOWN))
+            .map(path ->
+                new Disk(List.of(path), List.of(path), 100 * GIB, 0, 0, Disk.Sharing.UNKNOWN))
             .toArray(Disk[]::new));
     addTopic("t", 2, 45, 0, "/a");
     List<Move> moves = ReassignmentPlanner.drain(small, Set.of(0), PlanLimits.DEFAULT);

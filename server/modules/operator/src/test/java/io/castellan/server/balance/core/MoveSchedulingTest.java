@@ -57,9 +57,8 @@ class MoveSchedulingTest {
     for (int inSync : List.of(0, 1)) {
       cluster
           .partitions()
-          .replaceAll(
-              (id, old) ->
-                  new ClusterLoad.Partition(old.replicas(), inSync, List.of(inSync), 1, 0, false));
+          .replaceAll((id, old) ->
+              new ClusterLoad.Partition(old.replicas(), inSync, List.of(inSync), 1, 0, false));
       assertEquals(inSync == 0 ? 1 : 0, started(List.of(), moves));
     }
   }

@@ -96,15 +96,14 @@ class PlannerPropertiesTest {
 
   @Test
   void evensOutDiskTrafficReplicasAndLeaders() {
-    forSeeds(
-        random -> {
-          ClusterLoad after = balanced(grown(cluster(random, 0)));
-          assertAtMost(0.06, imbalance(after, Share::bytes), "disk");
+    forSeeds(random -> {
+      ClusterLoad after = balanced(grown(cluster(random, 0)));
+      assertAtMost(0.06, imbalance(after, Share::bytes), "disk");
 
-          assertAtMost(0.11, imbalance(after, Share::bytesPerSecond), "traffic");
-          assertAtMost(0.11, imbalance(after, Share::replicas), "replicas");
-          assertAtMost(0.11, imbalance(after, Share::leaders), "leaders");
-        });
+      assertAtMost(0.11, imbalance(after, Share::bytesPerSecond), "traffic");
+      assertAtMost(0.11, imbalance(after, Share::replicas), "replicas");
+      assertAtMost(0.11, imbalance(after, Share::leaders), "leaders");
+    });
   }
 
   @Test
@@ -116,154 +115,141 @@ class PlannerPropertiesTest {
   @Test
   void newBrokerCostsLittleMoreThanItsShare() {
     List<Double> costs = new ArrayList<>();
-    forSeeds(
-        random -> {
-          ClusterLoad grown = grown(balancedCluster(random));
-          double cost = grown.bytesToCopy(balance(grown)) / leastBytes(grown);
-          costs.add(cost);
-          // The least cost ignores traffic and topics, which may take swaps of large partitions.
-          assertAtMost(isCoarse(grown) ? 1.3 : 1.2, cost, "the cost");
-        });
+    forSeeds(random -> {
+      ClusterLoad grown = grown(balancedCluster(random));
+      double cost = grown.bytesToCopy(balance(grown)) / leastBytes(grown);
+      costs.add(cost);
+      // The least cost ignores traffic and topics, which may take swaps of large partitions.
+      assertAtMost(isCoarse(grown) ? 1.3 : 1.2, cost, "the cost");
+    });
     assertAtMost(
         1.15, costs.stream().mapToDouble(cost -> cost).average().orElseThrow(), "the mean cost");
   }
 
   @Test
   void noMoveWeakensRackSpreadOrChangesTheReplicationFactor() {
-    forSeeds(
-        random -> {
-          int racks = random.nextInt(2, 4);
-          ClusterLoad cluster =
-              fill(brokers(random.nextInt(7, 12), racks), random, 200, random.nextInt(2, 5));
-          List<Move> moves = new ArrayList<>(balance(cluster));
-          moves.addAll(ReassignmentPlanner.drain(cluster, Set.of(0), PlanLimits.DEFAULT));
-          for (Move move : moves) {
-            assertEquals(move.from().size(), Set.copyOf(move.to()).size());
-            var before =
-                move.from().stream()
-                    .collect(Collectors.groupingBy(id -> id % racks, Collectors.counting()));
-            var after =
-                move.to().stream()
-                    .collect(Collectors.groupingBy(id -> id % racks, Collectors.counting()));
-            assertTrue(
-                after.size() >= before.size()
-                    && Collections.max(after.values()) <= Collections.max(before.values()),
-                move.toString());
-          }
-        });
+    forSeeds(random -> {
+      int racks = random.nextInt(2, 4);
+      ClusterLoad cluster =
+          fill(brokers(random.nextInt(7, 12), racks), random, 200, random.nextInt(2, 5));
+      List<Move> moves = new ArrayList<>(balance(cluster));
+      moves.addAll(ReassignmentPlanner.drain(cluster, Set.of(0), PlanLimits.DEFAULT));
+      for (Move move : moves) {
+        assertEquals(move.from().size(), Set.copyOf(move.to()).size());
+        var before =
+            move.from().stream()
+                .collect(Collectors.groupingBy(id -> id % racks, Collectors.counting()));
+        var after =
+            move.to().stream()
+                .collect(Collectors.groupingBy(id -> id % racks, Collectors.counting()));
+        assertTrue(
+            after.size() >= before.size()
+                && Collections.max(after.values()) <= Collections.max(before.values()),
+            move.toString());
+      }
+    });
   }
 
   @Test
   void noOrderOfTheMovesOverfillsADisk() {
-    forSeeds(
-        random -> {
-          ClusterLoad cluster = grown(cluster(random, 0));
-          for (int id : List.copyOf(cluster.brokers().keySet())) {
-            setCapacity(
-                cluster, id, used(cluster, id) + (long) (random.nextDouble() * used(cluster, 0)));
-          }
-          List<Move> moves = balance(cluster);
-          cluster
-              .brokers()
-              .forEach(
-                  (id, broker) -> {
-                    long incoming =
-                        moves.stream()
-                            .filter(move -> move.adding().contains(id))
-                            .mapToLong(move -> cluster.partition(move.partition()).bytes())
-                            .sum();
-                    assertTrue(
-                        incoming == 0
-                            || used(cluster, id) + incoming
-                                <= 0.85 * broker.disks().get(0).totalBytes());
-                  });
-        });
+    forSeeds(random -> {
+      ClusterLoad cluster = grown(cluster(random, 0));
+      for (int id : List.copyOf(cluster.brokers().keySet())) {
+        setCapacity(
+            cluster, id, used(cluster, id) + (long) (random.nextDouble() * used(cluster, 0)));
+      }
+      List<Move> moves = balance(cluster);
+      cluster
+          .brokers()
+          .forEach((id, broker) -> {
+            long incoming =
+                moves.stream()
+                    .filter(move -> move.adding().contains(id))
+                    .mapToLong(move -> cluster.partition(move.partition()).bytes())
+                    .sum();
+            assertTrue(
+                incoming == 0
+                    || used(cluster, id) + incoming <= 0.85 * broker.disks().get(0).totalBytes());
+          });
+    });
   }
 
   @Test
   void smallDiskIsRelieved() {
-    forSeeds(
-        random -> {
-          ClusterLoad cluster = balancedCluster(random);
-          long capacity = (long) (used(cluster, 0) / random.nextDouble(0.86, 1));
-          setCapacity(cluster, 0, capacity);
-          assertAtMost(0.84, (double) used(balanced(cluster), 0) / capacity, "its use");
+    forSeeds(random -> {
+      ClusterLoad cluster = balancedCluster(random);
+      long capacity = (long) (used(cluster, 0) / random.nextDouble(0.86, 1));
+      setCapacity(cluster, 0, capacity);
+      assertAtMost(0.84, (double) used(balanced(cluster), 0) / capacity, "its use");
 
-          AutoBalancePolicy policy = new AutoBalancePolicy();
-          policy.check(cluster, Set.of(), PlanLimits.DEFAULT);
-          assertEquals(
-              Map.of(0, "broker 0 is more than 85% full"),
-              policy.check(cluster, Set.of(), PlanLimits.DEFAULT));
-          List<Move> moves = policy.plan(cluster, Set.of(0), Set.of(), PlanLimits.DEFAULT, 0);
-          assertEquals(Map.of(), policy.check(cluster.after(moves), Set.of(), PlanLimits.DEFAULT));
-        });
+      AutoBalancePolicy policy = new AutoBalancePolicy();
+      policy.check(cluster, Set.of(), PlanLimits.DEFAULT);
+      assertEquals(
+          Map.of(0, "broker 0 is more than 85% full"),
+          policy.check(cluster, Set.of(), PlanLimits.DEFAULT));
+      List<Move> moves = policy.plan(cluster, Set.of(0), Set.of(), PlanLimits.DEFAULT, 0);
+      assertEquals(Map.of(), policy.check(cluster.after(moves), Set.of(), PlanLimits.DEFAULT));
+    });
   }
 
   @Test
   void drainCopiesOnlyThatBrokersDataAndLeavesTheRestEven() {
-    forSeeds(
-        random -> {
-          ClusterLoad cluster = balancedCluster(random);
-          List<Move> moves = ReassignmentPlanner.drain(cluster, Set.of(0), PlanLimits.DEFAULT);
-          assertEquals(used(cluster, 0), cluster.bytesToCopy(moves));
-          ClusterLoad rest =
-              new ClusterLoad(cluster.brokers().tailMap(1), cluster.after(moves).partitions());
-          assertEquals(List.of(), rest.downBrokers());
-          long largest =
-              moves.stream()
-                  .mapToLong(move -> cluster.bytesToCopy(List.of(move)))
-                  .max()
-                  .orElseThrow();
-          assertAtMost(
-              Math.max(0.1, (double) largest / used(cluster, 0)),
-              imbalance(rest, Share::bytes),
-              "disk");
-        });
+    forSeeds(random -> {
+      ClusterLoad cluster = balancedCluster(random);
+      List<Move> moves = ReassignmentPlanner.drain(cluster, Set.of(0), PlanLimits.DEFAULT);
+      assertEquals(used(cluster, 0), cluster.bytesToCopy(moves));
+      ClusterLoad rest =
+          new ClusterLoad(cluster.brokers().tailMap(1), cluster.after(moves).partitions());
+      assertEquals(List.of(), rest.downBrokers());
+      long largest =
+          moves.stream().mapToLong(move -> cluster.bytesToCopy(List.of(move))).max().orElseThrow();
+      assertAtMost(
+          Math.max(0.1, (double) largest / used(cluster, 0)),
+          imbalance(rest, Share::bytes),
+          "disk");
+    });
   }
 
   @Test
   void pinnedPartitionsAndCordonedBrokersAreLeftAlone() {
-    forSeeds(
-        random -> {
-          ClusterLoad cluster = grown(cluster(random, 0));
-          Set<PartitionId> pinned =
-              cluster.partitions().keySet().stream()
-                  .filter(id -> random.nextBoolean())
-                  .collect(Collectors.toSet());
-          List<Move> moves = balance(cluster.pinning(pinned).closing(Set.of(1)));
-          assertFalse(moves.isEmpty());
-          moves.forEach(
-              move -> assertFalse(pinned.contains(move.partition()) || move.adding().contains(1)));
-        });
+    forSeeds(random -> {
+      ClusterLoad cluster = grown(cluster(random, 0));
+      Set<PartitionId> pinned =
+          cluster.partitions().keySet().stream()
+              .filter(id -> random.nextBoolean())
+              .collect(Collectors.toSet());
+      List<Move> moves = balance(cluster.pinning(pinned).closing(Set.of(1)));
+      assertFalse(moves.isEmpty());
+      moves.forEach(
+          move -> assertFalse(pinned.contains(move.partition()) || move.adding().contains(1)));
+    });
   }
 
   @Test
   void automaticBalancingFillsANewBrokerAndThenRestsWhileSizesVary() {
-    forSeeds(
-        random -> {
-          ClusterLoad cluster = grown(balancedCluster(random));
-          AutoBalancePolicy policy = new AutoBalancePolicy();
-          assertEquals(Map.of(), policy.check(cluster, Set.of(), PlanLimits.DEFAULT));
-          Set<Integer> due = policy.check(cluster, Set.of(), PlanLimits.DEFAULT).keySet();
-          assertEquals(Set.of(cluster.brokers().lastKey()), due);
-          List<Move> moves = policy.plan(cluster, due, Set.of(), PlanLimits.DEFAULT, 0);
-          for (int check = 0; check < 5; check++) {
-            ClusterLoad later = new ClusterLoad(cluster.brokers(), new TreeMap<>());
-            cluster
-                .after(moves)
-                .partitions()
-                .forEach(
-                    (id, old) ->
-                        put(
-                            later,
-                            id.topic(),
-                            id.partition(),
-                            old.replicas(),
-                            (long) (old.bytes() * random.nextDouble(0.7, 1.3)),
-                            0));
-            assertEquals(Map.of(), policy.check(later, Set.of(), PlanLimits.DEFAULT));
-          }
-        });
+    forSeeds(random -> {
+      ClusterLoad cluster = grown(balancedCluster(random));
+      AutoBalancePolicy policy = new AutoBalancePolicy();
+      assertEquals(Map.of(), policy.check(cluster, Set.of(), PlanLimits.DEFAULT));
+      Set<Integer> due = policy.check(cluster, Set.of(), PlanLimits.DEFAULT).keySet();
+      assertEquals(Set.of(cluster.brokers().lastKey()), due);
+      List<Move> moves = policy.plan(cluster, due, Set.of(), PlanLimits.DEFAULT, 0);
+      for (int check = 0; check < 5; check++) {
+        ClusterLoad later = new ClusterLoad(cluster.brokers(), new TreeMap<>());
+        cluster
+            .after(moves)
+            .partitions()
+            .forEach((id, old) ->
+                put(
+                    later,
+                    id.topic(),
+                    id.partition(),
+                    old.replicas(),
+                    (long) (old.bytes() * random.nextDouble(0.7, 1.3)),
+                    0));
+        assertEquals(Map.of(), policy.check(later, Set.of(), PlanLimits.DEFAULT));
+      }
+    });
   }
 
   /** Returns the largest distance of a broker from its equal share of a topic. */
@@ -271,21 +257,17 @@ class PlannerPropertiesTest {
     Map<String, List<Integer>> byTopic = new HashMap<>();
     cluster
         .partitions()
-        .forEach(
-            (id, partition) ->
-                byTopic
-                    .computeIfAbsent(id.topic(), topic -> new ArrayList<>())
-                    .addAll(partition.replicas().stream().limit(replicasCounted).toList()));
+        .forEach((id, partition) ->
+            byTopic
+                .computeIfAbsent(id.topic(), topic -> new ArrayList<>())
+                .addAll(partition.replicas().stream().limit(replicasCounted).toList()));
     Set<Integer> brokers = cluster.brokers().keySet();
     return byTopic.values().stream()
-        .flatMapToDouble(
-            ids ->
-                brokers.stream()
-                    .mapToDouble(
-                        id ->
-                            Math.abs(
-                                Collections.frequency(ids, id)
-                                    - (double) ids.size() / brokers.size())))
+        .flatMapToDouble(ids ->
+            brokers.stream()
+                .mapToDouble(id ->
+                    Math.abs(
+                        Collections.frequency(ids, id) - (double) ids.size() / brokers.size())))
         .max()
         .orElseThrow();
   }

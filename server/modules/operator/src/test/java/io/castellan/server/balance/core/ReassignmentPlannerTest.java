@@ -145,9 +145,8 @@ class ReassignmentPlannerTest {
       List<Broker> brokers = brokers(6, 3);
       Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, 1, 5);
       Map<PartitionId, Partition> selected = new HashMap<>();
-      before.forEach(
-          (id, replicas) ->
-              selected.put(id, state(replicas.get(random.nextInt(replicas.size())), replicas)));
+      before.forEach((id, replicas) ->
+          selected.put(id, state(replicas.get(random.nextInt(replicas.size())), replicas)));
       selected.keySet().removeIf(id -> !id.topic().equals("topic-0"));
       int factor = 1 + random.nextInt(5);
 
@@ -226,19 +225,18 @@ class ReassignmentPlannerTest {
       Map<PartitionId, Partition> selected,
       int factor) {
     ClusterLoad cluster = cluster(brokers, assignment);
-    selected.forEach(
-        (id, state) ->
-            cluster
-                .partitions()
-                .put(
-                    id,
-                    new ClusterLoad.Partition(
-                        cluster.partition(id).replicas(),
-                        state.leaderId(),
-                        state.isrNodes(),
-                        0,
-                        0,
-                        false)));
+    selected.forEach((id, state) ->
+        cluster
+            .partitions()
+            .put(
+                id,
+                new ClusterLoad.Partition(
+                    cluster.partition(id).replicas(),
+                    state.leaderId(),
+                    state.isrNodes(),
+                    0,
+                    0,
+                    false)));
     return ReassignmentPlanner.resize(cluster, selected.keySet().iterator().next().topic(), factor);
   }
 

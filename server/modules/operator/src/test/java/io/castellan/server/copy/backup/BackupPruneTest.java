@@ -68,27 +68,26 @@ class BackupPruneTest {
       var object = new ByteArrayOutputStream();
       StringJoiner topics = new StringJoiner(",");
       StringJoiner extents = new StringJoiner(",");
-      rig.topics.forEach(
-          (name, topic) -> {
-            Chunk chunk =
-                topic.fetch(new OffsetRange(topic.end() - (topic == brief ? 5 : 2), topic.end()));
-            byte[] batches = ByteBufUtil.getBytes(chunk.batches());
-            topics.add(
-                "'%s':{'spec':{'origin':'c/%1$s/%d','partitions':1,'replicas':1,'config':{}},'later':1,'since':1,'logs':{'0':{'start':%d,'end':%d,'fingerprint':-1}}}"
-                    .formatted(name, topic.id, topic.start, topic.end()));
-            extents.add(
-                "{'topic':'%s','partition':0,'from':%d,'to':%d,'maxTimestamp':%d,'blob':{'key':'%s','position':%d,'length':%d,'crc':%d}}"
-                    .formatted(
-                        name,
-                        chunk.from(),
-                        chunk.to(),
-                        chunk.maxTimestamp(),
-                        key,
-                        object.size(),
-                        batches.length,
-                        BackupStore.crc(batches, 0, batches.length)));
-            object.writeBytes(batches);
-          });
+      rig.topics.forEach((name, topic) -> {
+        Chunk chunk =
+            topic.fetch(new OffsetRange(topic.end() - (topic == brief ? 5 : 2), topic.end()));
+        byte[] batches = ByteBufUtil.getBytes(chunk.batches());
+        topics.add(
+            "'%s':{'spec':{'origin':'c/%1$s/%d','partitions':1,'replicas':1,'config':{}},'later':1,'since':1,'logs':{'0':{'start':%d,'end':%d,'fingerprint':-1}}}"
+                .formatted(name, topic.id, topic.start, topic.end()));
+        extents.add(
+            "{'topic':'%s','partition':0,'from':%d,'to':%d,'maxTimestamp':%d,'blob':{'key':'%s','position':%d,'length':%d,'crc':%d}}"
+                .formatted(
+                    name,
+                    chunk.from(),
+                    chunk.to(),
+                    chunk.maxTimestamp(),
+                    key,
+                    object.size(),
+                    batches.length,
+                    BackupStore.crc(batches, 0, batches.length)));
+        object.writeBytes(batches);
+      });
       byte[] json =
           "{'format':1,'number':%d,'timeMs':%d,'finished':%b,'clusterId':'c','topics':{%s},'extents':[%s],'extras':{'groups':{},'acls':[],'amqp':null,'znodes':[]},'problems':[]}"
               .formatted(number, rig.clock.wallClockMs(), number < 3, topics, extents)
@@ -104,12 +103,11 @@ class BackupPruneTest {
 
   private void expectWhole(BackupRig.Restored restored) {
     assertEquals(List.of(), restored.differences());
-    rig.topics.forEach(
-        (name, topic) ->
-            assertEquals(
-                topic.history.subList(
-                    (int) restored.range(name).from(), (int) restored.range(name).to()),
-                restored.of(name)));
+    rig.topics.forEach((name, topic) ->
+        assertEquals(
+            topic.history.subList(
+                (int) restored.range(name).from(), (int) restored.range(name).to()),
+            restored.of(name)));
   }
 
   private void expectAllWhole() throws Exception {
@@ -224,11 +222,10 @@ class BackupPruneTest {
     rig.create("idle", "delete");
     nights(1);
     passDay();
-    rig.duringBackup(
-        () -> {
-          brief.put(0, 1);
-          assertDoesNotThrow(() -> rig.backup("brief", "lasting"));
-        });
+    rig.duringBackup(() -> {
+      brief.put(0, 1);
+      assertDoesNotThrow(() -> rig.backup("brief", "lasting"));
+    });
     assertTrue(
         assertThrows(IOException.class, () -> rig.backup("brief", "idle"))
             .toString()
@@ -288,13 +285,12 @@ class BackupPruneTest {
       Semaphore turn = new Semaphore(0);
       tasks.add(task);
       turns.put(
-          new Thread(
-              () -> {
-                turn.acquireUninterruptibly();
-                task.run();
-                turns.remove(Thread.currentThread());
-                paused.release();
-              }),
+          new Thread(() -> {
+            turn.acquireUninterruptibly();
+            task.run();
+            turns.remove(Thread.currentThread());
+            paused.release();
+          }),
           turn);
     }
     turns.keySet().forEach(Thread::start);

@@ -195,13 +195,12 @@ final class BackupRig implements BackupSource {
   @Override
   public void readState() {
     Map<String, List<Commit>> commits = new TreeMap<>();
-    groups.forEach(
-        (group, own) ->
-            commits.put(
-                group,
-                own.entrySet().stream()
-                    .map(each -> new Commit(each.getKey(), 0, each.getValue(), ""))
-                    .toList()));
+    groups.forEach((group, own) ->
+        commits.put(
+            group,
+            own.entrySet().stream()
+                .map(each -> new Commit(each.getKey(), 0, each.getValue(), ""))
+                .toList()));
     readGroups = new GroupSnapshot(commits, Map.of(), Map.of());
     afterLook.run();
   }
@@ -285,11 +284,10 @@ final class BackupRig implements BackupSource {
     Map<String, OffsetRange> ranges = new TreeMap<>();
     reader
         .parts()
-        .forEach(
-            (id, part) -> {
-              assertEquals(part.range().to(), ends.get(id));
-              ranges.put(id.topic(), part.range());
-            });
+        .forEach((id, part) -> {
+          assertEquals(part.range().to(), ends.get(id));
+          ranges.put(id.topic(), part.range());
+        });
     return new Restored(target.entries, ranges, reader.differences());
   }
 
@@ -305,15 +303,13 @@ final class BackupRig implements BackupSource {
     @Override
     public CompletableFuture<Map<PartitionId, ClusterException>> write(
         Map<PartitionId, Append> appends) {
-      appends.forEach(
-          (id, append) -> {
-            assertTrue(append.expectedEnd() == 0 || append.expectedEnd() == append.chunk().from());
-            assertDoesNotThrow(
-                () ->
-                    decode(
-                        append.chunk().batches(),
-                        entries.computeIfAbsent(id.topic(), any -> new ArrayList<>())));
-          });
+      appends.forEach((id, append) -> {
+        assertTrue(append.expectedEnd() == 0 || append.expectedEnd() == append.chunk().from());
+        assertDoesNotThrow(() ->
+            decode(
+                append.chunk().batches(),
+                entries.computeIfAbsent(id.topic(), any -> new ArrayList<>())));
+      });
       return CompletableFuture.completedFuture(Map.of());
     }
 
@@ -340,22 +336,20 @@ final class BackupRig implements BackupSource {
   public Map<PartitionId, SourceLog> open(
       Map<PartitionId, Long> copyEnds, PartitionFailures failures) {
     Map<PartitionId, SourceLog> logs = new HashMap<>();
-    copyEnds.forEach(
-        (id, end) -> {
-          SimulatedTopic topic = topics.get(id.topic());
-          if (topic == null) {
-            failures.onFailure(id, ClusterException.unavailable("There is no such topic."));
-            return;
-          }
-          long fingerprint =
-              topic.present.containsKey(end - 1)
-                  ? assertDoesNotThrow(
-                      () ->
-                          CopyTail.fingerprintOf(
-                              topic.fetch(new OffsetRange(end - 1, end)).batches(), end - 1))
-                  : CopyTail.UNKNOWN;
-          logs.put(id, new SourceLog(topic.start, topic.stable(), topic.end(), fingerprint));
-        });
+    copyEnds.forEach((id, end) -> {
+      SimulatedTopic topic = topics.get(id.topic());
+      if (topic == null) {
+        failures.onFailure(id, ClusterException.unavailable("There is no such topic."));
+        return;
+      }
+      long fingerprint =
+          topic.present.containsKey(end - 1)
+              ? assertDoesNotThrow(() ->
+                  CopyTail.fingerprintOf(
+                      topic.fetch(new OffsetRange(end - 1, end)).batches(), end - 1))
+              : CopyTail.UNKNOWN;
+      logs.put(id, new SourceLog(topic.start, topic.stable(), topic.end(), fingerprint));
+    });
     return logs;
   }
 
@@ -363,16 +357,15 @@ final class BackupRig implements BackupSource {
   public Map<PartitionId, Chunk> read(
       Map<PartitionId, OffsetRange> wanted, PartitionFailures failures) {
     Map<PartitionId, Chunk> chunks = new HashMap<>();
-    wanted.forEach(
-        (id, range) -> {
-          if (disconnects || !topics.containsKey(id.topic())) {
-            failures.onFailure(id, ClusterException.unavailable("The connection was closed."));
-          } else if (range.from() < topic(id.topic()).start) {
-            failures.onFailure(id, ClusterException.unavailable("The offset is out of range."));
-          } else if (range.from() < topic(id.topic()).stable()) {
-            chunks.put(id, topic(id.topic()).fetch(range));
-          }
-        });
+    wanted.forEach((id, range) -> {
+      if (disconnects || !topics.containsKey(id.topic())) {
+        failures.onFailure(id, ClusterException.unavailable("The connection was closed."));
+      } else if (range.from() < topic(id.topic()).start) {
+        failures.onFailure(id, ClusterException.unavailable("The offset is out of range."));
+      } else if (range.from() < topic(id.topic()).stable()) {
+        chunks.put(id, topic(id.topic()).fetch(range));
+      }
+    });
     // The copier would wait for them in real time.
     assertTrue(
         chunks.values().stream().allMatch(chunk -> chunk.from() < chunk.to()), wanted::toString);

@@ -195,9 +195,8 @@ class BackupStoreTest {
     rig.prune(1, 0);
     expectWhole();
     // A gzip stream starts with H4sI in Base64.
-    rig.memory.objects.forEach(
-        (name, content) ->
-            assertFalse(new String(content, UTF_8).matches("(?s).*(secret!!|\"H4sI).*"), name));
+    rig.memory.objects.forEach((name, content) ->
+        assertFalse(new String(content, UTF_8).matches("(?s).*(secret!!|\"H4sI).*"), name));
     expectRefusal(BackupCodec.PLAIN, "Give that key with --encryption-key");
     expectRefusal(
         BackupCodec.encrypting(newKey(root.resolve("other"))), "but --encryption-key has key");

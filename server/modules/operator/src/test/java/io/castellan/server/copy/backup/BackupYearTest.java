@@ -129,18 +129,16 @@ class BackupYearTest {
   }
 
   private void work(int most) {
-    rig.topics.forEach(
-        (name, topic) -> {
-          boolean rests =
-              name.equals("ledger") ? !chance(20) : BusyApplications.TOPICS.contains(name);
-          int records = rests ? 0 : random.nextInt(most + 1);
-          for (int i = 0; i < records; i++) {
-            topic.append(random.nextInt(12), chance(7) ? 0 : random.nextLong());
-          }
-          if (topic.spec().compacts() && chance(4)) {
-            topic.clean();
-          }
-        });
+    rig.topics.forEach((name, topic) -> {
+      boolean rests = name.equals("ledger") ? !chance(20) : BusyApplications.TOPICS.contains(name);
+      int records = rests ? 0 : random.nextInt(most + 1);
+      for (int i = 0; i < records; i++) {
+        topic.append(random.nextInt(12), chance(7) ? 0 : random.nextLong());
+      }
+      if (topic.spec().compacts() && chance(4)) {
+        topic.clean();
+      }
+    });
   }
 
   private void passDay() {
@@ -171,17 +169,15 @@ class BackupYearTest {
         .map(rig::topic)
         .filter(topic -> !topic.spec().compacts())
         .forEach(topic -> topic.deleteBefore(topic.stable() - 15));
-    retentionDays.forEach(
-        (name, days) -> {
-          SimulatedTopic topic = rig.topics.get(name);
-          if (topic == null) {
-            return;
-          }
-          topic.config.put("retention.ms", Long.toString(days * DAY_MS));
-          long oldestMs = rig.clock.wallClockMs() - CopiedConfig.retentionMs(topic.config);
-          topic.deleteBefore(
-              topic.history.stream().filter(each -> each.timeMs() < oldestMs).count());
-        });
+    retentionDays.forEach((name, days) -> {
+      SimulatedTopic topic = rig.topics.get(name);
+      if (topic == null) {
+        return;
+      }
+      topic.config.put("retention.ms", Long.toString(days * DAY_MS));
+      long oldestMs = rig.clock.wallClockMs() - CopiedConfig.retentionMs(topic.config);
+      topic.deleteBefore(topic.history.stream().filter(each -> each.timeMs() < oldestMs).count());
+    });
     rig.topic("app-repartition")
         .deleteBefore(rig.topic("app-repartition").end() - random.nextInt(3));
   }
@@ -262,13 +258,11 @@ class BackupYearTest {
     lost.forEach((name, old) -> rig.restoreTopic(name, old, restored.range(name)));
     plan.groups()
         .offsets()
-        .forEach(
-            (group, commits) ->
-                commits.forEach(
-                    commit ->
-                        rig.groups
-                            .computeIfAbsent(group, any -> new TreeMap<>())
-                            .put(commit.topic(), commit.offset())));
+        .forEach((group, commits) ->
+            commits.forEach(commit ->
+                rig.groups
+                    .computeIfAbsent(group, any -> new TreeMap<>())
+                    .put(commit.topic(), commit.offset())));
     applications.start();
     note("disaster", true);
     assertEquals(List.of(), backUp().differences());
@@ -330,51 +324,47 @@ class BackupYearTest {
     BackupRig.Restored restored = rig.restore(key, untilMs);
     boolean isCut = untilMs < Long.MAX_VALUE;
     requireNonNull(truths.get(key))
-        .forEach(
-            (name, truth) -> {
-              List<Entry> entries = restored.of(name);
-              OffsetRange range = restored.range(name);
-              StoredTopic stored = requireNonNull(backup.topics().get(name));
-              assertEquals(truth.spec, stored.spec());
-              entries.forEach(
-                  each -> assertEquals(truth.topic.history.get((int) each.offset()), each));
-              assertTrue(entries.stream().allMatch(each -> each.timeMs() <= untilMs));
-              if (restored.differences().stream()
-                  .anyMatch(each -> each.name().endsWith(":" + name))) {
-                assertTrue(
-                    isCut
-                        || damaged.contains(key)
-                        || stored.carried()
-                        || backup.problems().toString().contains(name),
-                    restored.differences()::toString);
-                note("cut refused", isCut);
-                return;
-              }
-              note("cut", isCut && range.to() < truth.end && name.equals("accounts"));
-              // Its application's check says which of these records are needed.
-              if (name.equals(BusyApplications.REPARTITION)) {
-                return;
-              }
-              assertTrue(range.from() <= truth.start, name);
-              assertTrue(
-                  range.to() >= truth.end
-                      || truth.topic.history.get((int) range.to()).timeMs() > untilMs,
-                  name);
-              assertTrue(
-                  Set.copyOf(entries)
-                      .containsAll(
-                          truth.present.stream()
-                              .filter(
-                                  each ->
-                                      each.offset() < range.to() && !truth.topic.isAborted(each))
-                              .toList()),
-                  name);
-              if (truth.spec.compacts()) {
-                assertEquals(truth.topic.table(range), SimulatedTopic.table(entries), name);
-              } else if (!name.equals("fickle") && !(isCut && name.equals("app-repartition"))) {
-                assertEquals(truth.topic.committed(range), entries, name);
-              }
-            });
+        .forEach((name, truth) -> {
+          List<Entry> entries = restored.of(name);
+          OffsetRange range = restored.range(name);
+          StoredTopic stored = requireNonNull(backup.topics().get(name));
+          assertEquals(truth.spec, stored.spec());
+          entries.forEach(each -> assertEquals(truth.topic.history.get((int) each.offset()), each));
+          assertTrue(entries.stream().allMatch(each -> each.timeMs() <= untilMs));
+          if (restored.differences().stream().anyMatch(each -> each.name().endsWith(":" + name))) {
+            assertTrue(
+                isCut
+                    || damaged.contains(key)
+                    || stored.carried()
+                    || backup.problems().toString().contains(name),
+                restored.differences()::toString);
+            note("cut refused", isCut);
+            return;
+          }
+          note("cut", isCut && range.to() < truth.end && name.equals("accounts"));
+          // Its application's check says which of these records are needed.
+          if (name.equals(BusyApplications.REPARTITION)) {
+            return;
+          }
+          assertTrue(range.from() <= truth.start, name);
+          assertTrue(
+              range.to() >= truth.end
+                  || truth.topic.history.get((int) range.to()).timeMs() > untilMs,
+              name);
+          assertTrue(
+              Set.copyOf(entries)
+                  .containsAll(
+                      truth.present.stream()
+                          .filter(
+                              each -> each.offset() < range.to() && !truth.topic.isAborted(each))
+                          .toList()),
+              name);
+          if (truth.spec.compacts()) {
+            assertEquals(truth.topic.table(range), SimulatedTopic.table(entries), name);
+          } else if (!name.equals("fickle") && !(isCut && name.equals("app-repartition"))) {
+            assertEquals(truth.topic.committed(range), entries, name);
+          }
+        });
     return restored;
   }
 }

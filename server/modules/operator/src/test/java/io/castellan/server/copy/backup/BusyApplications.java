@@ -55,11 +55,9 @@ final class BusyApplications {
     this.random = random;
     TOPICS.stream()
         .sorted()
-        .forEach(
-            name ->
-                rig.create(
-                    name,
-                    Set.of(POSITIONS, SEEN, "shipped").contains(name) ? "compact" : "delete"));
+        .forEach(name ->
+            rig.create(
+                name, Set.of(POSITIONS, SEEN, "shipped").contains(name) ? "compact" : "delete"));
     start();
   }
 

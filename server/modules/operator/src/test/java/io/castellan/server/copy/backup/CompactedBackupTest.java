@@ -66,11 +66,10 @@ class CompactedBackupTest {
   @Test
   void tombstoneRemovedDuringTheBackupAfterAChangeOfConfig() throws Exception {
     table.config.put("cleanup.policy", "delete");
-    rig.duringBackup(
-        () -> {
-          table.config.putAll(Map.of("cleanup.policy", "compact", "delete.retention.ms", "10"));
-          deleteWithoutTrace(0, 11);
-        });
+    rig.duringBackup(() -> {
+      table.config.putAll(Map.of("cleanup.policy", "compact", "delete.retention.ms", "10"));
+      deleteWithoutTrace(0, 11);
+    });
     expectExactBackup(39);
   }
 
@@ -112,17 +111,16 @@ class CompactedBackupTest {
   void lostConnectionCostsABusyTableOneAttempt() throws Exception {
     AtomicInteger fetches = new AtomicInteger();
     table.put(38, 42);
-    rig.duringBackup(
-        () -> {
-          rig.disconnects = true;
-          rig.afterFetch =
-              () -> {
-                if (fetches.incrementAndGet() % 4 == 0) {
-                  table.append(table.present.firstEntry().getValue().key(), 1);
-                }
-                table.clean();
-              };
-        });
+    rig.duringBackup(() -> {
+      rig.disconnects = true;
+      rig.afterFetch =
+          () -> {
+            if (fetches.incrementAndGet() % 4 == 0) {
+              table.append(table.present.firstEntry().getValue().key(), 1);
+            }
+            table.clean();
+          };
+    });
     assertEquals(List.of(), rig.backup().differences());
     BackupRig.Restored restored = rig.restore();
     assertEquals(table.table(restored.range("t")), SimulatedTopic.table(restored.of("t")));

@@ -151,11 +151,10 @@ final class SimulatedTopic {
     long horizon = now + Long.parseLong(requireNonNull(config.get("delete.retention.ms")));
     closed
         .values()
-        .removeIf(
-            each ->
-                !each.equals(last.get(each.key))
-                    || (each.value == 0
-                        && deleteHorizons.computeIfAbsent(each.offset, any -> horizon) < now));
+        .removeIf(each ->
+            !each.equals(last.get(each.key))
+                || (each.value == 0
+                    && deleteHorizons.computeIfAbsent(each.offset, any -> horizon) < now));
   }
 
   Chunk fetch(OffsetRange range) {
@@ -163,14 +162,13 @@ final class SimulatedTopic {
     List<AbortedTransaction> aborts = new ArrayList<>();
     present.subMap(range.from(), Math.max(range.from(), stable())).values().stream()
         .limit(RECORDS_PER_FETCH)
-        .forEach(
-            each -> {
-              boolean isAborted = aborted.contains(each.offset);
-              if (isAborted) {
-                aborts.add(new AbortedTransaction(each.offset, each.offset));
-              }
-              each.writeTo(out, isAborted);
-            });
+        .forEach(each -> {
+          boolean isAborted = aborted.contains(each.offset);
+          if (isAborted) {
+            aborts.add(new AbortedTransaction(each.offset, each.offset));
+          }
+          each.writeTo(out, isAborted);
+        });
     return assertDoesNotThrow(() -> ChunkBuilder.build(out, aborts, range));
   }
 

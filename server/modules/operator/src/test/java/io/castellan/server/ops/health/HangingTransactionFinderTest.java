@@ -87,34 +87,31 @@ class HangingTransactionFinderTest {
   @Test
   void transactionIsNotSaidToHangWhileACoordinatorIsOffline() throws IOException {
     coordinator = -1;
-    connect(
-        kafka -> {
-          OpenTransaction open = search(kafka).get(0);
-          assertEquals(OpenTransaction.Status.UNKNOWN, open.status());
-          assertFails(Kind.CONFLICT, () -> TransactionAborter.risk(open));
-        });
+    connect(kafka -> {
+      OpenTransaction open = search(kafka).get(0);
+      assertEquals(OpenTransaction.Status.UNKNOWN, open.status());
+      assertFails(Kind.CONFLICT, () -> TransactionAborter.risk(open));
+    });
   }
 
   /** The scripted broker would fail on a marker. */
   @Test
   void transactionThatEndsDuringTheQuestionGetsNoMarker() throws IOException {
-    connect(
-        kafka -> {
-          OpenTransaction open = search(kafka).get(0);
-          assertEquals(OpenTransaction.Status.HANGING, open.status());
-          topic = "t";
-          offsetLookups = 0;
-          startOffset = 6;
-          assertFails(Kind.CONFLICT, () -> new TransactionAborter(kafka).abort(open));
-        });
+    connect(kafka -> {
+      OpenTransaction open = search(kafka).get(0);
+      assertEquals(OpenTransaction.Status.HANGING, open.status());
+      topic = "t";
+      offsetLookups = 0;
+      startOffset = 6;
+      assertFails(Kind.CONFLICT, () -> new TransactionAborter(kafka).abort(open));
+    });
   }
 
   @Test
   void oldBrokerIsToldFromOneWithoutTransactions() throws IOException {
     missing = ApiKey.LIST_TRANSACTIONS;
-    connect(
-        kafka ->
-            assertTrue(assertFails(Kind.UNSUPPORTED, () -> search(kafka)).contains("Kafka 3.0")));
+    connect(kafka ->
+        assertTrue(assertFails(Kind.UNSUPPORTED, () -> search(kafka)).contains("Kafka 3.0")));
   }
 
   private List<OpenTransaction> search(KafkaClusterClient kafka) {
@@ -128,14 +125,12 @@ class HangingTransactionFinderTest {
   }
 
   private void assertFinds(List<HangingTransaction> hanging, String... reasons) throws IOException {
-    connect(
-        kafka -> {
-          List<SkippedHealthCheck> skipped = new ArrayList<>();
-          var found =
-              new HangingTransactionFinder().find(kafka, metadata("t", 1), List.of(1), skipped);
-          assertEquals(List.of(reasons), skipped.stream().map(SkippedHealthCheck::reason).toList());
-          assertEquals(hanging, found);
-        });
+    connect(kafka -> {
+      List<SkippedHealthCheck> skipped = new ArrayList<>();
+      var found = new HangingTransactionFinder().find(kafka, metadata("t", 1), List.of(1), skipped);
+      assertEquals(List.of(reasons), skipped.stream().map(SkippedHealthCheck::reason).toList());
+      assertEquals(hanging, found);
+    });
   }
 
   private void connect(Consumer<KafkaClusterClient> test) throws IOException {

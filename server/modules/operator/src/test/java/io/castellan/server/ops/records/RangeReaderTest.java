@@ -152,9 +152,8 @@ class RangeReaderTest {
       new RangeReader(
               new TopicTracker(cluster, List.of("t"), timeoutMs, notice -> {}),
               new ReadRange(Map.of(ID, start), Map.of(ID, end), false, true))
-          .read(
-              (id, record) ->
-                  found.add(Long.valueOf(requireNonNull(record.value()).toString(UTF_8))));
+          .read((id, record) ->
+              found.add(Long.valueOf(requireNonNull(record.value()).toString(UTF_8))));
     }
     return found;
   }

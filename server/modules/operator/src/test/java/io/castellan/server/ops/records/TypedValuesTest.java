@@ -27,12 +27,12 @@ class TypedValuesTest {
       delimiter = '|',
       textBlock =
           """
-      2025-07-31 14:30  | Europe/Berlin | --to 2025-07-31 14:30 is in UTC. For local time, write 2025-07-31T14:30+02:00.
-      2025-07-31 14:30  | UTC           | ''
-      2025-07-31T14:30Z | Europe/Berlin | ''
-      15m               | Europe/Berlin | ''
-      2052-07-31        | UTC           | --to 2052-07-31 is in the future.
-      """)
+          2025-07-31 14:30  | Europe/Berlin | --to 2025-07-31 14:30 is in UTC. For local time, write 2025-07-31T14:30+02:00.
+          2025-07-31 14:30  | UTC           | ''
+          2025-07-31T14:30Z | Europe/Berlin | ''
+          15m               | Europe/Berlin | ''
+          2052-07-31        | UTC           | --to 2052-07-31 is in the future.
+          """)
   void doubtfulTimeIsNoted(String text, ZoneId zone, String note) {
     List<String> notes = new ArrayList<>();
     long nowMs = 1_800_000_000_000L;

@@ -190,12 +190,11 @@ final class AvroDecoder {
 
   private JsonNode array(Schema items) {
     ArrayNode array = JsonNodeFactory.instance.arrayNode();
-    readBlocks(
-        () -> {
-          path.enter(array.size());
-          array.add(read(items));
-          path.leave();
-        });
+    readBlocks(() -> {
+      path.enter(array.size());
+      array.add(read(items));
+      path.leave();
+    });
     return array;
   }
 

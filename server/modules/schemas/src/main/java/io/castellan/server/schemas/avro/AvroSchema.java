@@ -229,21 +229,19 @@ public final class AvroSchema implements ParsedSchema {
     }
     ObjectNode result = JsonNodeFactory.instance.objectNode();
     Map<String, JsonNode> custom = new TreeMap<>();
-    node.forEachEntry(
-        (key, value) -> {
-          if (NESTING_KEYS.contains(key)) {
-            result.set(key, normalize(value));
-          } else if (OTHER_KEYS.contains(key)) {
-            result.set(key, SchemaJson.sorted(value));
-          } else if (key.equals("aliases") && value.isArray()) {
-            result
-                .putArray(key)
-                .addAll(
-                    value.valueStream().sorted(Comparator.comparing(JsonNode::asText)).toList());
-          } else {
-            custom.put(key, SchemaJson.sorted(value));
-          }
-        });
+    node.forEachEntry((key, value) -> {
+      if (NESTING_KEYS.contains(key)) {
+        result.set(key, normalize(value));
+      } else if (OTHER_KEYS.contains(key)) {
+        result.set(key, SchemaJson.sorted(value));
+      } else if (key.equals("aliases") && value.isArray()) {
+        result
+            .putArray(key)
+            .addAll(value.valueStream().sorted(Comparator.comparing(JsonNode::asText)).toList());
+      } else {
+        custom.put(key, SchemaJson.sorted(value));
+      }
+    });
     for (String key : logicalKeys(node)) {
       result.set(key, custom.remove(key));
     }

@@ -26,13 +26,12 @@ final class JsonCompatibility {
 
   static List<Incompatibility> check(
       SchemaDocuments reader, SchemaDocuments writer, Direction direction, boolean lenient) {
-    return Comparison.run(
-        comparison ->
-            new JsonCompatibility(comparison, direction, lenient)
-                .compare(
-                    new Term.Factory(reader).of(reader.root()),
-                    new Term.Factory(writer).of(writer.root()),
-                    ""));
+    return Comparison.run(comparison ->
+        new JsonCompatibility(comparison, direction, lenient)
+            .compare(
+                new Term.Factory(reader).of(reader.root()),
+                new Term.Factory(writer).of(writer.root()),
+                ""));
   }
 
   private List<Incompatibility> compare(Term reader, Term writer, String fullPath) {

@@ -111,10 +111,8 @@ final class KeywordRules {
     }
     List<String> types = writerTypes();
     if (types.stream()
-        .allMatch(
-            type ->
-                type.equals(readerType)
-                    || (type.equals("integer") && readerType.equals("number")))) {
+        .allMatch(type ->
+            type.equals(readerType) || (type.equals("integer") && readerType.equals("number")))) {
       return true;
     }
     boolean narrowed = readerType.equals("integer") && types.contains("number");
@@ -265,19 +263,18 @@ final class KeywordRules {
     count(reader.path(keyword));
     reader
         .path(keyword)
-        .forEachEntry(
-            (name, read) -> {
-              JsonNode written = writer.path(keyword).path(name);
-              if (!read.isArray()) {
-                reasons.addAll(compare(read, written, path));
-              } else if (!missing(read, written.isArray() ? written : NullNode.getInstance())
-                  .isEmpty()) {
-                addAt(
-                    "DEPENDENCY_ARRAY_EXTENDED",
-                    child(name),
-                    "requires more other properties" + inReader + " than" + inWriter);
-              }
-            });
+        .forEachEntry((name, read) -> {
+          JsonNode written = writer.path(keyword).path(name);
+          if (!read.isArray()) {
+            reasons.addAll(compare(read, written, path));
+          } else if (!missing(read, written.isArray() ? written : NullNode.getInstance())
+              .isEmpty()) {
+            addAt(
+                "DEPENDENCY_ARRAY_EXTENDED",
+                child(name),
+                "requires more other properties" + inReader + " than" + inWriter);
+          }
+        });
   }
 
   private void checkConditions() {

@@ -88,12 +88,11 @@ final class Keywords {
             "dependencies",
             "dependentRequired" -> {
           require(value.isObject(), keyword, "an object", value);
-          value.forEachEntry(
-              (name, item) -> {
-                if (!item.isArray() || !keyword.startsWith("depend")) {
-                  subschemas.accept(schema(keyword + "/" + name, item));
-                }
-              });
+          value.forEachEntry((name, item) -> {
+            if (!item.isArray() || !keyword.startsWith("depend")) {
+              subschemas.accept(schema(keyword + "/" + name, item));
+            }
+          });
         }
         default -> {}
       }

@@ -23,11 +23,10 @@ final class Patterns {
   Optional<Boolean> find(String pattern, String text, LongConsumer cost) {
     return compiled
         .computeIfAbsent(pattern, this::compile)
-        .map(
-            regex -> {
-              cost.accept(1 + (long) regex.programSize() * text.length() / INSTRUCTIONS_PER_STEP);
-              return regex.find(text);
-            });
+        .map(regex -> {
+          cost.accept(1 + (long) regex.programSize() * text.length() / INSTRUCTIONS_PER_STEP);
+          return regex.find(text);
+        });
   }
 
   private Optional<CostLimitedRegex> compile(String pattern) {

@@ -44,9 +44,8 @@ final class SchemaDocuments {
   SchemaDocuments(String text, Map<String, String> references) {
     Resource main = load(ROOT_URI, text);
     root = main.node();
-    references.forEach(
-        (name, reference) ->
-            byName.put(name, load(resolve(main.uri(), withoutFragment(name)), reference)));
+    references.forEach((name, reference) ->
+        byName.put(name, load(resolve(main.uri(), withoutFragment(name)), reference)));
     link();
   }
 

@@ -44,10 +44,9 @@ import org.jspecify.annotations.Nullable;
 final class DescriptorBuilder {
   private static final Map<String, FieldDescriptorProto.Type> SCALARS =
       Stream.of(FieldDescriptor.Type.values())
-          .filter(
-              type ->
-                  type.getJavaType() != FieldDescriptor.JavaType.MESSAGE
-                      && type != FieldDescriptor.Type.ENUM)
+          .filter(type ->
+              type.getJavaType() != FieldDescriptor.JavaType.MESSAGE
+                  && type != FieldDescriptor.Type.ENUM)
           .collect(
               Collectors.toMap(
                   type -> type.name().toLowerCase(Locale.ROOT), FieldDescriptor.Type::toProto));
@@ -139,25 +138,21 @@ final class DescriptorBuilder {
     types(scope, message.getNestedTypes(), proto::addNestedType, proto::addEnumType);
     message
         .getFields()
-        .forEach(
-            field ->
-                proto.addField(
-                    field.getType().startsWith("map<")
-                        ? mapField(scope, field, proto)
-                        : field(scope, field)));
+        .forEach(field ->
+            proto.addField(
+                field.getType().startsWith("map<")
+                    ? mapField(scope, field, proto)
+                    : field(scope, field)));
     message.getGroups().forEach(group -> proto.addField(group(scope, group, proto)));
     for (OneOfElement oneOf : message.getOneOfs()) {
       oneOf
           .getGroups()
-          .forEach(
-              group ->
-                  proto.addField(
-                      group(scope, group, proto).setOneofIndex(proto.getOneofDeclCount())));
+          .forEach(group ->
+              proto.addField(group(scope, group, proto).setOneofIndex(proto.getOneofDeclCount())));
       oneOf
           .getFields()
-          .forEach(
-              field ->
-                  proto.addField(field(scope, field).setOneofIndex(proto.getOneofDeclCount())));
+          .forEach(field ->
+              proto.addField(field(scope, field).setOneofIndex(proto.getOneofDeclCount())));
       options(
           scope,
           oneOf.getOptions(),
@@ -174,22 +169,19 @@ final class DescriptorBuilder {
     }
     message
         .getReserveds()
-        .forEach(
-            reserved ->
-                ranges(
-                    reserved.getValues(),
-                    proto::addReservedName,
-                    (first, last) ->
-                        proto.addReservedRangeBuilder().setStart(first).setEnd(last + 1)));
+        .forEach(reserved ->
+            ranges(
+                reserved.getValues(),
+                proto::addReservedName,
+                (first, last) -> proto.addReservedRangeBuilder().setStart(first).setEnd(last + 1)));
     message
         .getExtensions()
-        .forEach(
-            range ->
-                ranges(
-                    range.getValues(),
-                    name -> {},
-                    (first, last) ->
-                        proto.addExtensionRangeBuilder().setStart(first).setEnd(last + 1)));
+        .forEach(range ->
+            ranges(
+                range.getValues(),
+                name -> {},
+                (first, last) ->
+                    proto.addExtensionRangeBuilder().setStart(first).setEnd(last + 1)));
     extensions(scope, message.getExtendDeclarations(), proto::addExtension);
     return proto.build();
   }
@@ -299,12 +291,11 @@ final class DescriptorBuilder {
     }
     element
         .getReserveds()
-        .forEach(
-            reserved ->
-                ranges(
-                    reserved.getValues(),
-                    proto::addReservedName,
-                    (first, last) -> proto.addReservedRangeBuilder().setStart(first).setEnd(last)));
+        .forEach(reserved ->
+            ranges(
+                reserved.getValues(),
+                proto::addReservedName,
+                (first, last) -> proto.addReservedRangeBuilder().setStart(first).setEnd(last)));
     return proto.build();
   }
 

@@ -78,9 +78,8 @@ final class DescriptorPrinter {
         .collect(
             Collectors.groupingBy(
                 FieldDescriptor::getContainingType, LinkedHashMap::new, Collectors.toList()))
-        .forEach(
-            (target, fields) ->
-                out.block("extend ." + target.getFullName(), () -> fields.forEach(this::field)));
+        .forEach((target, fields) ->
+            out.block("extend ." + target.getFullName(), () -> fields.forEach(this::field)));
   }
 
   private void message(Descriptor message) {
@@ -235,12 +234,11 @@ final class DescriptorPrinter {
   private static void forEachValue(Message message, BiConsumer<FieldDescriptor, Object> action) {
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              for (Object item : value instanceof List<?> list ? list : List.of(value)) {
-                action.accept(field, unsigned(field, item));
-              }
-            });
+        .forEach((field, value) -> {
+          for (Object item : value instanceof List<?> list ? list : List.of(value)) {
+            action.accept(field, unsigned(field, item));
+          }
+        });
   }
 
   private static Object unsigned(FieldDescriptor field, Object value) {

@@ -89,11 +89,10 @@ final class ProtoLinker {
     proto.getEnumTypeList().forEach(type -> checkName(proto.getPackage() + "." + type.getName()));
     proto
         .getServiceList()
-        .forEach(
-            service ->
-                count(
-                    checkName(proto.getPackage() + "." + service.getName()),
-                    2 * service.getMethodCount()));
+        .forEach(service ->
+            count(
+                checkName(proto.getPackage() + "." + service.getName()),
+                2 * service.getMethodCount()));
     try {
       return buildWithBuiltIns(found, imports);
     } catch (DescriptorValidationException | RuntimeException e) {
@@ -136,11 +135,10 @@ final class ProtoLinker {
     return Stream.concat(
         fields.stream().flatMap(field -> Stream.of(field.getTypeName(), field.getExtendee())),
         messages.stream()
-            .flatMap(
-                message ->
-                    Stream.concat(
-                        typeNames(message.getFieldList(), message.getNestedTypeList()),
-                        typeNames(message.getExtensionList(), List.of()))));
+            .flatMap(message ->
+                Stream.concat(
+                    typeNames(message.getFieldList(), message.getNestedTypeList()),
+                    typeNames(message.getExtensionList(), List.of()))));
   }
 
   private @Nullable FileDescriptor resolve(String path) {

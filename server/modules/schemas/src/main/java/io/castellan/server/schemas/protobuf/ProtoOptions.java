@@ -31,17 +31,16 @@ final class ProtoOptions {
         result.add(option);
       }
     }
-    custom.forEach(
-        (name, parts) -> {
-          // Only an option that does not repeat can be set field by field.
-          if (parts.stream().anyMatch(part -> part.getKind() == Kind.OPTION)
-              && parts.stream().allMatch(ProtoOptions::isMessage)) {
-            result.add(new OptionElement(name, Kind.MAP, join(parts), true));
-          } else {
-            parts.forEach(
-                part -> result.add(new OptionElement(name, part.getKind(), part.getValue(), true)));
-          }
-        });
+    custom.forEach((name, parts) -> {
+      // Only an option that does not repeat can be set field by field.
+      if (parts.stream().anyMatch(part -> part.getKind() == Kind.OPTION)
+          && parts.stream().allMatch(ProtoOptions::isMessage)) {
+        result.add(new OptionElement(name, Kind.MAP, join(parts), true));
+      } else {
+        parts.forEach(
+            part -> result.add(new OptionElement(name, part.getKind(), part.getValue(), true)));
+      }
+    });
     result.sort(Comparator.comparing(OptionElement::getName));
     return result;
   }

@@ -53,15 +53,14 @@ final class ProtoOutput {
   /** Writes each item on a line of its own, with commas, between two brackets. */
   <T> void list(String open, Collection<T> items, Consumer<T> print, String close) {
     add(open)
-        .indented(
-            () -> {
-              String separator = "\n";
-              for (T item : items) {
-                add(separator);
-                print.accept(item);
-                separator = ",\n";
-              }
-            });
+        .indented(() -> {
+          String separator = "\n";
+          for (T item : items) {
+            add(separator);
+            print.accept(item);
+            separator = ",\n";
+          }
+        });
     add("\n").add(close);
   }
 

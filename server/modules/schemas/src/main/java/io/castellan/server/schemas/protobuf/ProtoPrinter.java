@@ -365,11 +365,10 @@ final class ProtoPrinter {
       return ProtoOptions.normalize(options, name -> symbols.optionName(scope, name));
     }
     return options.stream()
-        .filter(
-            option ->
-                extensions
-                    || !option.isParenthesized()
-                    || option.getName().matches("\\.?confluent\\..*"))
+        .filter(option ->
+            extensions
+                || !option.isParenthesized()
+                || option.getName().matches("\\.?confluent\\..*"))
         .toList();
   }
 

@@ -157,11 +157,10 @@ final class ProtobufCompatibility {
           oneOf.getFields().stream()
               .map(field -> writer.findFieldByNumber(field.getNumber()))
               .filter(Objects::nonNull)
-              .map(
-                  field ->
-                      field.getRealContainingOneof() == null
-                          ? field.getName()
-                          : field.getRealContainingOneof().getName())
+              .map(field ->
+                  field.getRealContainingOneof() == null
+                      ? field.getName()
+                      : field.getRealContainingOneof().getName())
               .distinct()
               .count();
       if (independent > 1) {

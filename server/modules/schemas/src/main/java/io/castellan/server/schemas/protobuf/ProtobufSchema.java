@@ -115,11 +115,9 @@ public final class ProtobufSchema implements ParsedSchema {
         Symbols.messages(file).stream()
             .filter(candidate -> messageName == null || candidate.getFullName().equals(messageName))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new InvalidDataException(
-                        "The schema has no message"
-                            + (messageName == null ? "" : " " + messageName)));
+            .orElseThrow(() ->
+                new InvalidDataException(
+                    "The schema has no message" + (messageName == null ? "" : " " + messageName)));
     Deque<Integer> indexes = new ArrayDeque<>();
     for (Descriptor type = message; type != null; type = type.getContainingType()) {
       indexes.addFirst(type.getIndex());

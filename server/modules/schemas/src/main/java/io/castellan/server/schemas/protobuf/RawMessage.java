@@ -160,10 +160,9 @@ public final class RawMessage {
         controls
             ? tryMessage(bytes, path).or(() -> tryText(bytes, path))
             : tryText(bytes, path).or(() -> tryMessage(bytes, path));
-    return guess.orElseGet(
-        () ->
-            TextNode.valueOf(
-                StandardCharsets.US_ASCII.decode(Base64.getEncoder().encode(bytes)).toString()));
+    return guess.orElseGet(() ->
+        TextNode.valueOf(
+            StandardCharsets.US_ASCII.decode(Base64.getEncoder().encode(bytes)).toString()));
   }
 
   private static Optional<JsonNode> tryText(ByteBuffer bytes, DataPath path) {

@@ -36,7 +36,8 @@ class AvroRoundTripTest {
       """
       [{'type':'record','name':'Paid','fields':[{'name':'order','type':'int'}]},
        {'type':'record','name':'shop.Cancelled','fields':[{'name':'order','type':'int'}]},
-       {'type':'record','name':'Sent','fields':[{'name':'order','type':'int'},{'name':'by','type':'string','default':''}]}]""";
+       {'type':'record','name':'Sent','fields':[{'name':'order','type':'int'},{'name':'by','type':'string','default':''}]}]\
+      """;
 
   /** Each of these is also a name, a value of another type, or both. */
   private static final List<String> WORDS =
@@ -111,20 +112,20 @@ class AvroRoundTripTest {
       quoteCharacter = '`',
       textBlock =
           """
-      EVENTS                                    | {'Paid':{'order':7}}           | 000e
-      EVENTS                                    | {'shop.Cancelled':{'order':7}} | 020e
-      EVENTS                                    | {'order':7,'by':''}            | 040e00
-      ['int','long']                            | 2                              | 0004
-      ['int','long']                            | {'long':2}                     | 0204
-      ['int','long']                            | 4294967296                     | 028080808020
-      ['double','int']                          | 2                              | 0204
-      ['int','double']                          | 2.0                            | 020000000000000040
-      ['string','bytes']                        | 'AQI='                         | 00084151493d
-      ['string','bytes']                        | {'bytes':'AQI='}               | 02040102
-      ['null',{'type':'map','values':'string'}] | {'map':'a'}                    | 0202066d6170026100
-      'double'                                  | -0.0                           | 0000000000000080
-      'float'                                   | 7.038531E-26                   | fd43ae15
-      """)
+          EVENTS                                    | {'Paid':{'order':7}}           | 000e
+          EVENTS                                    | {'shop.Cancelled':{'order':7}} | 020e
+          EVENTS                                    | {'order':7,'by':''}            | 040e00
+          ['int','long']                            | 2                              | 0004
+          ['int','long']                            | {'long':2}                     | 0204
+          ['int','long']                            | 4294967296                     | 028080808020
+          ['double','int']                          | 2                              | 0204
+          ['int','double']                          | 2.0                            | 020000000000000040
+          ['string','bytes']                        | 'AQI='                         | 00084151493d
+          ['string','bytes']                        | {'bytes':'AQI='}               | 02040102
+          ['null',{'type':'map','values':'string'}] | {'map':'a'}                    | 0202066d6170026100
+          'double'                                  | -0.0                           | 0000000000000080
+          'float'                                   | 7.038531E-26                   | fd43ae15
+          """)
   void branchIsNamedOnlyIfTheValueHidesIt(String text, String json, String bytes) {
     ParsedSchema schema = avro(text.replace("EVENTS", EVENTS));
     assertEquals(quoted(json), schema.decode(hex(bytes)).toString());

@@ -45,7 +45,8 @@ class AvroSchemaTest {
         {'name':'tag','type':'bytes','default':'\\u00ff'},
         {'name':'items','default':[],'type':{'type':'array','items':
           {'type':'record','name':'Item','fields':[{'name':'count','type':'int'}]}}},
-        {'name':'rates','type':{'type':'map','values':['float','double','boolean']},'default':{}}]}""";
+        {'name':'rates','type':{'type':'map','values':['float','double','boolean']},'default':{}}]}\
+      """;
 
   private static ParsedSchema avro(String text, String... references) {
     return TestSchemas.parse(SchemaType.AVRO, text, references);
@@ -85,11 +86,10 @@ class AvroSchemaTest {
             "{'type':'string','a':1,'logicalType':'date'}",
             "{'type':'record','name':'R','fields':[{'name':'f','type':'int','logicalType':'date','a':1,'aliases':['g']}]}",
             "{'type':'record','name':'R','fields':[{'name':'f','type':'int','aliases':['g'],'a':1,'logicalType':'date'}]}")
-        .forEach(
-            (text, normal) -> {
-              assertEquals(quoted(normal), avro(text).normalized());
-              assertEquals(quoted(normal), avro(normal).canonical());
-            });
+        .forEach((text, normal) -> {
+          assertEquals(quoted(normal), avro(text).normalized());
+          assertEquals(quoted(normal), avro(normal).canonical());
+        });
   }
 
   @Test
@@ -125,18 +125,18 @@ class AvroSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-      'string'                       | null        | false
-      ['string','null']              | null        | true
-      'int'                          | 3000000000  | false
-      'long'                         | 3000000000  | true
-      'double'                       | 1           | true
-      'boolean'                      | 'true'      | false
-      {'type':'array','items':'int'} | [1,'a']     | false
-      {'type':'map','values':'int'}  | {'a':1}     | true
-      {'type':'record','name':'S','fields':[{'name':'a','type':'int'}]}              | {} | false
-      {'type':'record','name':'S','fields':[{'name':'a','type':'int','default':1}]}  | {} | true
-      {'type':'record','name':'S','fields':[{'name':'a','type':'int','default':''}]} | {'a':1} | false
-      """)
+          'string'                       | null        | false
+          ['string','null']              | null        | true
+          'int'                          | 3000000000  | false
+          'long'                         | 3000000000  | true
+          'double'                       | 1           | true
+          'boolean'                      | 'true'      | false
+          {'type':'array','items':'int'} | [1,'a']     | false
+          {'type':'map','values':'int'}  | {'a':1}     | true
+          {'type':'record','name':'S','fields':[{'name':'a','type':'int'}]}              | {} | false
+          {'type':'record','name':'S','fields':[{'name':'a','type':'int','default':1}]}  | {} | true
+          {'type':'record','name':'S','fields':[{'name':'a','type':'int','default':''}]} | {'a':1} | false
+          """)
   void newVersionNeedsDefaultsThatAvroAccepts(String type, String value, boolean valid) {
     String text =
         "{'type':'record','name':'R','fields':[{'name':'f','type':%s,'default':%s}]}"
@@ -183,18 +183,18 @@ class AvroSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-      'bytes'                                                                         | 'AQI='                    | 0102
-      'double'                                                                        | 'NaN'                     | 000000000000f87f
-      {'type':'int','logicalType':'date'}                                             | '1970-01-03'              | 04
-      {'type':'int','logicalType':'time-millis'}                                      | '00:00:00.002'            | 04
-      {'type':'int','logicalType':'time-millis'}                                      | -1                        | 01
-      {'type':'long','logicalType':'timestamp-millis'}                                | '1969-12-31T23:59:59.999Z' | 01
-      {'type':'long','logicalType':'local-timestamp-micros'}                          | '1970-01-01T00:00:00.000001' | 02
-      ['null',{'type':'bytes','logicalType':'decimal','precision':4,'scale':2}]       | 2.50                      | 020400fa
-      {'type':'fixed','name':'D','size':3,'logicalType':'decimal','precision':4,'scale':2} | -0.01                | ffffff
-      {'type':'fixed','name':'U','size':16,'logicalType':'uuid'} | '00000000-0000-0001-0000-0000000000ff' | 000000000000000100000000000000ff
-      {'type':'string','java-class':'javax.swing.JEditorPane'}                        | 'a'                       | 0261
-      """)
+          'bytes'                                                                         | 'AQI='                    | 0102
+          'double'                                                                        | 'NaN'                     | 000000000000f87f
+          {'type':'int','logicalType':'date'}                                             | '1970-01-03'              | 04
+          {'type':'int','logicalType':'time-millis'}                                      | '00:00:00.002'            | 04
+          {'type':'int','logicalType':'time-millis'}                                      | -1                        | 01
+          {'type':'long','logicalType':'timestamp-millis'}                                | '1969-12-31T23:59:59.999Z' | 01
+          {'type':'long','logicalType':'local-timestamp-micros'}                          | '1970-01-01T00:00:00.000001' | 02
+          ['null',{'type':'bytes','logicalType':'decimal','precision':4,'scale':2}]       | 2.50                      | 020400fa
+          {'type':'fixed','name':'D','size':3,'logicalType':'decimal','precision':4,'scale':2} | -0.01                | ffffff
+          {'type':'fixed','name':'U','size':16,'logicalType':'uuid'} | '00000000-0000-0001-0000-0000000000ff' | 000000000000000100000000000000ff
+          {'type':'string','java-class':'javax.swing.JEditorPane'}                        | 'a'                       | 0261
+          """)
   void valueHasThisEncoding(String schema, String json, String bytes) {
     assertEquals(quoted(json), avro(schema).decode(hex(bytes)).toString());
     assertEquals(bytes, HexFormat.of().formatHex(avro(schema).encode(quoted(json), null)));
@@ -206,16 +206,16 @@ class AvroSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-      {}                                      | Field id: it is missing
-      {'id':1,'nope':1}                       | Field nope: Order has no such field
-      {'id':1.5}                              | Field id: expected a 64-bit integer, but found 1.5
-      {'id':1,'note':3}                       | Field note: expected a string
-      {'id':1,'state':'X'}                    | Field state: expected one of NEW, PAID, but found 'X'
-      {'id':1,'items':[{'count':3000000000}]} | Field items[0].count: expected a 32-bit integer
-      {'id':1,'rates':{'a':'x'}}              | Field rates.a: expected one of float, double, boolean
-      {'id':1e999999999}                      | more than 1000 digits
-      {'id':                                  | not valid JSON at line 1
-      """)
+          {}                                      | Field id: it is missing
+          {'id':1,'nope':1}                       | Field nope: Order has no such field
+          {'id':1.5}                              | Field id: expected a 64-bit integer, but found 1.5
+          {'id':1,'note':3}                       | Field note: expected a string
+          {'id':1,'state':'X'}                    | Field state: expected one of NEW, PAID, but found 'X'
+          {'id':1,'items':[{'count':3000000000}]} | Field items[0].count: expected a 32-bit integer
+          {'id':1,'rates':{'a':'x'}}              | Field rates.a: expected one of float, double, boolean
+          {'id':1e999999999}                      | more than 1000 digits
+          {'id':                                  | not valid JSON at line 1
+          """)
   void encodingErrorNamesTheField(String json, String reason) {
     assertInvalidData(reason, () -> avro(ORDER).encode(quoted(json), null));
   }
@@ -226,18 +226,18 @@ class AvroSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-      'string'                                      | feffffff0f61           | length is 2147483647, but 1 bytes are left
-      'string'                                      | 01                     | length is -1
-      'string'                                      | 02ff                   | not valid UTF-8
-      'int'                                         | 0202                   | 1 bytes are left after the end
-      'long'                                        | ffffffffffffffffffff01 | more than 10 bytes
-      ['null','int']                                | 04                     | no union branch with index 2
-      {'type':'fixed','name':'F','size':2000000000} | 00                     | length is 2000000000
-      {'type':'array','items':'null'}               | feffffff0f00           | count is 2147483647
-      {'type':'array','items':'null'}               | c09a0c c09a0c c09a0c 00 | more than 200000 values
-      {'type':'map','values':'int'}                 | 020261                 | Field a: the record ends too early
-      {'type':'record','name':'R','fields':[{'name':'r','type':'R'}]} | ``   | nested more than 100 deep
-      """)
+          'string'                                      | feffffff0f61           | length is 2147483647, but 1 bytes are left
+          'string'                                      | 01                     | length is -1
+          'string'                                      | 02ff                   | not valid UTF-8
+          'int'                                         | 0202                   | 1 bytes are left after the end
+          'long'                                        | ffffffffffffffffffff01 | more than 10 bytes
+          ['null','int']                                | 04                     | no union branch with index 2
+          {'type':'fixed','name':'F','size':2000000000} | 00                     | length is 2000000000
+          {'type':'array','items':'null'}               | feffffff0f00           | count is 2147483647
+          {'type':'array','items':'null'}               | c09a0c c09a0c c09a0c 00 | more than 200000 values
+          {'type':'map','values':'int'}                 | 020261                 | Field a: the record ends too early
+          {'type':'record','name':'R','fields':[{'name':'r','type':'R'}]} | ``   | nested more than 100 deep
+          """)
   void badRecordFailsWithTheReason(String schema, String bytes, String reason) {
     assertInvalidData(reason, () -> avro(schema).decode(hex(bytes)));
   }

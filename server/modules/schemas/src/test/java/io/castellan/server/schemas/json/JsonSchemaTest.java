@@ -50,21 +50,21 @@ class JsonSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-      {'properties':{'a':{'items':{'type':'integer'}}}}            | {'a':[1]} | {'a':[1,'x']} | Field a[1]: string found, integer expected
-      {'required':['a']}                                           | {'a':1}   | {}            | 'a' not found
-      {'$schema':'http://json-schema.org/draft-04/schema#','maximum':1,'exclusiveMaximum':true} | 0 | 1 | maximum
-      {'$schema':'http://json-schema.org/draft-06/schema#','const':1}                           | 1 | 2 | constant
-      {'$schema':'https://json-schema.org/draft/2019-09/schema','unevaluatedProperties':false}  | {} | {'a':1} | not evaluated
-      {'$schema':'https://json-schema.org/draft/2020-12/schema','prefixItems':[{'type':'null'}]} | [null,1] | [1] | Field [0]
-      {'$schema':'https://example.invalid/mine','type':'string','format':'date-time'}           | 'x' | 1 | string expected
-      {'properties':{'n':{'$ref':'#'}},'type':'object'}            | {'n':{}}  | {'n':{'n':1}} | Field n.n
-      {'$ref':'#/definitions/a%20b','definitions':{'a b':{'type':'null'}}} | null | 1          | null expected
-      {'items':{'$ref':'#x'},'definitions':{'a':{'$id':'#x','type':'null'}}} | [null] | [1]    | null expected
-      {'pattern':'^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$'} | '00000000-0000-0000-0000-000000000000' | '0' | pattern
-      {'pattern':'^(a+)+$'}                      | 'aa' | 'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!' | pattern
-      {'pattern':'^(?!b)','maxLength':1}                           | 'a'       | 'aa'          | at most 1
-      {'not':{'pattern':'((a{900}){900}){900}'},'maxLength':1}     | 'a'       | 1             | Must not be valid
-      """)
+          {'properties':{'a':{'items':{'type':'integer'}}}}            | {'a':[1]} | {'a':[1,'x']} | Field a[1]: string found, integer expected
+          {'required':['a']}                                           | {'a':1}   | {}            | 'a' not found
+          {'$schema':'http://json-schema.org/draft-04/schema#','maximum':1,'exclusiveMaximum':true} | 0 | 1 | maximum
+          {'$schema':'http://json-schema.org/draft-06/schema#','const':1}                           | 1 | 2 | constant
+          {'$schema':'https://json-schema.org/draft/2019-09/schema','unevaluatedProperties':false}  | {} | {'a':1} | not evaluated
+          {'$schema':'https://json-schema.org/draft/2020-12/schema','prefixItems':[{'type':'null'}]} | [null,1] | [1] | Field [0]
+          {'$schema':'https://example.invalid/mine','type':'string','format':'date-time'}           | 'x' | 1 | string expected
+          {'properties':{'n':{'$ref':'#'}},'type':'object'}            | {'n':{}}  | {'n':{'n':1}} | Field n.n
+          {'$ref':'#/definitions/a%20b','definitions':{'a b':{'type':'null'}}} | null | 1          | null expected
+          {'items':{'$ref':'#x'},'definitions':{'a':{'$id':'#x','type':'null'}}} | [null] | [1]    | null expected
+          {'pattern':'^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$'} | '00000000-0000-0000-0000-000000000000' | '0' | pattern
+          {'pattern':'^(a+)+$'}                      | 'aa' | 'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!' | pattern
+          {'pattern':'^(?!b)','maxLength':1}                           | 'a'       | 'aa'          | at most 1
+          {'not':{'pattern':'((a{900}){900}){900}'},'maxLength':1}     | 'a'       | 1             | Must not be valid
+          """)
   void recordsAreValidated(String text, String valid, String invalid, String reason) {
     ParsedSchema schema = json(text);
     assertEquals(valid, roundTrip(schema, valid));
@@ -83,15 +83,15 @@ class JsonSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-      ``                             | id.json                 | id.json
-      ``                             | ./types/id.yaml         | ./types/id.yaml
-      ``                             | shop.Id                 | shop.Id
-      ``                             | https://a.invalid/id    | https://a.invalid/id
-      '$id':'https://a.invalid/x/y', | id.json                 | id.json
-      '$id':'https://a.invalid/x/y', | ../id.json              | https://a.invalid/id.json
-      '$id':'urn:shop:order',        | id.json                 | id.json
-      '$id':'Order',                 | Id                      | Id
-      """)
+          ``                             | id.json                 | id.json
+          ``                             | ./types/id.yaml         | ./types/id.yaml
+          ``                             | shop.Id                 | shop.Id
+          ``                             | https://a.invalid/id    | https://a.invalid/id
+          '$id':'https://a.invalid/x/y', | id.json                 | id.json
+          '$id':'https://a.invalid/x/y', | ../id.json              | https://a.invalid/id.json
+          '$id':'urn:shop:order',        | id.json                 | id.json
+          '$id':'Order',                 | Id                      | Id
+          """)
   void refNamesAReference(String id, String ref, String name) {
     String text = "{" + id + "'properties':{'id':{'$ref':'" + ref + "#/definitions/id'}}}";
     ParsedSchema schema =
@@ -134,15 +134,15 @@ class JsonSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-      {'type':'object'                   | not valid JSON at line 1
-      {} {}                              | not valid JSON
-      []                                 | must be a schema
-      {'type':'int'}                     | 'type' must be one or more of
-      {'properties':{'a':'string'}}      | 'properties/a' must be a schema
-      {'items':{'required':true}}        | 'required' must be an array of names
-      {'multipleOf':1e-999999999}        | more than 1000 digits
-      {'$ref':'#/definitions/a'}         | points to nothing
-      """)
+          {'type':'object'                   | not valid JSON at line 1
+          {} {}                              | not valid JSON
+          []                                 | must be a schema
+          {'type':'int'}                     | 'type' must be one or more of
+          {'properties':{'a':'string'}}      | 'properties/a' must be a schema
+          {'items':{'required':true}}        | 'required' must be an array of names
+          {'multipleOf':1e-999999999}        | more than 1000 digits
+          {'$ref':'#/definitions/a'}         | points to nothing
+          """)
   void invalidSchemaIsRefusedWithTheReason(String text, String reason) {
     assertInvalidSchema(reason, () -> json(text));
   }

@@ -65,10 +65,10 @@ class ProtobufRoundTripTest {
       quoteCharacter = '`',
       textBlock =
           """
-      optional int32 a_b = 1; optional int32 aB = 2; | {'aB':1}                                     | 1001
-      optional confluent.type.Decimal d = 1;         | {'d':12.5}                                   | 0a070a017d10031801
-      optional confluent.type.Decimal d = 1;         | {'d':{'value':'fQ==','precision':2,'scale':1}} | 0a070a017d10021801
-      """)
+          optional int32 a_b = 1; optional int32 aB = 2; | {'aB':1}                                     | 1001
+          optional confluent.type.Decimal d = 1;         | {'d':12.5}                                   | 0a070a017d10031801
+          optional confluent.type.Decimal d = 1;         | {'d':{'value':'fQ==','precision':2,'scale':1}} | 0a070a017d10021801
+          """)
   void messageHasThisEncoding(String fields, String json, String bytes) {
     ParsedSchema schema = TestSchemas.parse(SchemaType.PROTOBUF, "message M { " + fields + " }");
     assertEquals(TestSchemas.quoted(json), schema.decode(hex("00" + bytes)).toString());

@@ -60,7 +60,8 @@ class ProtobufSchemaTest {
         google.protobuf.Timestamp at = 9; double total = 10; Order parent = 11;
         reserved 20 to 30, 40;
       }
-      message Refund { int32 cents = 1; }""";
+      message Refund { int32 cents = 1; }\
+      """;
 
   private static ParsedSchema proto(String text, String... references) {
     return TestSchemas.parse(SchemaType.PROTOBUF, text, references);
@@ -143,13 +144,14 @@ class ProtobufSchemaTest {
     ParsedSchema schema =
         proto(
             """
-        syntax = 'proto3'; import 'confluent/meta.proto';
-        message M {
-          reserved 'b', 100, 'a', 20 to 22, 9;
-          oneof a { bool y = 3; } oneof b { bool z = 4; bool x = 2; }
-          message N { bool n = 1 [(z) = {list: [1]}, deprecated = true,
-            (confluent.field_meta).tags = 'T', (confluent.field_meta).doc = 'd']; message O {} }
-        }""");
+            syntax = 'proto3'; import 'confluent/meta.proto';
+            message M {
+              reserved 'b', 100, 'a', 20 to 22, 9;
+              oneof a { bool y = 3; } oneof b { bool z = 4; bool x = 2; }
+              message N { bool n = 1 [(z) = {list: [1]}, deprecated = true,
+                (confluent.field_meta).tags = 'T', (confluent.field_meta).doc = 'd']; message O {} }
+            }\
+            """);
     assertEquals(
         """
         syntax = "proto3";
@@ -196,16 +198,17 @@ class ProtobufSchemaTest {
     ParsedSchema schema =
         proto(
             """
-        import 'google/protobuf/descriptor.proto';
-        message Range { optional double min = 1; optional int32 max = 2; repeated int32 in = 3; }
-        message Check { optional Range range = 1; optional bool required = 2; }
-        extend google.protobuf.FieldOptions { optional Check check = 5001; }
-        extend google.protobuf.FieldOptions { repeated Check more = 5000; }
-        message M {
-          optional float a = 1 [(check).range.min = 0, (check).range.max = 0x10, default = 1.50];
-          optional bool b = 2 [(check) = {range: {in: []}}, (check).required = true];
-          optional bool c = 3 [(more) = {required: true}, (more) = {required: false}];
-        }""");
+            import 'google/protobuf/descriptor.proto';
+            message Range { optional double min = 1; optional int32 max = 2; repeated int32 in = 3; }
+            message Check { optional Range range = 1; optional bool required = 2; }
+            extend google.protobuf.FieldOptions { optional Check check = 5001; }
+            extend google.protobuf.FieldOptions { repeated Check more = 5000; }
+            message M {
+              optional float a = 1 [(check).range.min = 0, (check).range.max = 0x10, default = 1.50];
+              optional bool b = 2 [(check) = {range: {in: []}}, (check).required = true];
+              optional bool c = 3 [(more) = {required: true}, (more) = {required: false}];
+            }\
+            """);
     assertEquals(schema.normalized(), proto(schema.serialized()).normalized());
     assertTrue(
         schema.normalized().replaceAll("\\s+", " ").contains("{ range: { max: 16, min: 0 } }"),
@@ -257,8 +260,9 @@ class ProtobufSchemaTest {
     ParsedSchema schema =
         proto(
             """
-        syntax = 'proto3'; message M { google.protobuf.Timestamp t = 1; .google.protobuf.BoolValue b = 2;
-          message N { map<string, google.type.PostalAddress> a = 1; confluent.type.Variant v = 2; } }""");
+            syntax = 'proto3'; message M { google.protobuf.Timestamp t = 1; .google.protobuf.BoolValue b = 2;
+              message N { map<string, google.type.PostalAddress> a = 1; confluent.type.Variant v = 2; } }\
+            """);
     assertFalse(schema.canonical().contains("import"));
     assertEquals(4, descriptor(schema).getDependencyCount());
   }
@@ -293,9 +297,8 @@ class ProtobufSchemaTest {
         FileDescriptorProto.Builder actual = descriptor(schema).toBuilder().setName(file.getName());
         FileDescriptorProto.Builder expected = file.toProto().toBuilder();
         Stream.of(actual, expected)
-            .forEach(
-                proto ->
-                    proto.getMessageTypeBuilderList().forEach(ProtobufSchemaTest::clearJsonNames));
+            .forEach(proto ->
+                proto.getMessageTypeBuilderList().forEach(ProtobufSchemaTest::clearJsonNames));
         assertEquals(expected.build(), actual.build());
         assertEquals(schema.normalized(), proto(base64(file.toProto())).normalized());
       }
@@ -312,18 +315,19 @@ class ProtobufSchemaTest {
     ParsedSchema schema =
         proto(
             """
-        syntax = 'proto2'; package p;
-        import 'confluent/meta.proto'; import 'google/protobuf/descriptor.proto';
-        extend google.protobuf.MessageOptions { optional uint32 ttl = 50000; }
-        message M {
-          option (ttl) = 4000000000;
-          required string s = 1 [default = 'a\\'b\\n', (confluent.field_meta) = { doc: 'é', tags: ['PII', 'x'] }];
-          optional bytes b = 2 [default = '\\001\\377']; optional E e = 3 [default = B];
-          repeated int32 n = 4 [packed = true, json_name = 'N'];
-          extensions 100 to max;
-        }
-        enum E { A = 1; B = -2 [deprecated = true]; reserved 'C'; }
-        service S { rpc Call (stream M) returns (M) { option deprecated = true; } }""");
+            syntax = 'proto2'; package p;
+            import 'confluent/meta.proto'; import 'google/protobuf/descriptor.proto';
+            extend google.protobuf.MessageOptions { optional uint32 ttl = 50000; }
+            message M {
+              option (ttl) = 4000000000;
+              required string s = 1 [default = 'a\\'b\\n', (confluent.field_meta) = { doc: 'é', tags: ['PII', 'x'] }];
+              optional bytes b = 2 [default = '\\001\\377']; optional E e = 3 [default = B];
+              repeated int32 n = 4 [packed = true, json_name = 'N'];
+              extensions 100 to max;
+            }
+            enum E { A = 1; B = -2 [deprecated = true]; reserved 'C'; }
+            service S { rpc Call (stream M) returns (M) { option deprecated = true; } }\
+            """);
     assertTrue(schema.canonical().contains("tags: [\n"), schema.canonical());
     assertEquals(schema.canonical(), proto(schema.canonical()).canonical());
     assertEquals(schema.normalized(), proto(schema.serialized()).normalized());
@@ -416,10 +420,11 @@ class ProtobufSchemaTest {
     ParsedSchema schema =
         proto(
             """
-        syntax = 'proto3'; import 'google/protobuf/struct.proto'; import 'google/protobuf/duration.proto';
-        import 'google/protobuf/wrappers.proto'; import 'confluent/type/decimal.proto';
-        message M { google.protobuf.Struct s = 1; google.protobuf.Duration d = 2;
-          google.protobuf.Int32Value i = 3; confluent.type.Decimal n = 4; }""");
+            syntax = 'proto3'; import 'google/protobuf/struct.proto'; import 'google/protobuf/duration.proto';
+            import 'google/protobuf/wrappers.proto'; import 'confluent/type/decimal.proto';
+            message M { google.protobuf.Struct s = 1; google.protobuf.Duration d = 2;
+              google.protobuf.Int32Value i = 3; confluent.type.Decimal n = 4; }\
+            """);
     String json = "{'s':{'a':[1.5,null,'x',{'b':false}]},'d':'-1.5s','i':0,'n':12.30}";
     assertEquals(json, roundTrip(schema, json));
   }
@@ -430,14 +435,14 @@ class ProtobufSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-      {'orderId':-1}             | Field orderId: expected an unsigned 64-bit integer
-      {'nope':1}                 | Field nope: shop.Order has no such field
-      {'state':'X'}              | Field state: expected one of NEW, PAID
-      {'card':'a','token':''}    | Field token: it is in a oneof with card
-      {'items':[{'count':'x'}]}  | Field items[0].count: expected a 32-bit integer
-      {'by_id':{'x':{}}}         | Field by_id.x: expected a 32-bit integer
-      {'at':'noon'}              | Field at: expected a time
-      """)
+          {'orderId':-1}             | Field orderId: expected an unsigned 64-bit integer
+          {'nope':1}                 | Field nope: shop.Order has no such field
+          {'state':'X'}              | Field state: expected one of NEW, PAID
+          {'card':'a','token':''}    | Field token: it is in a oneof with card
+          {'items':[{'count':'x'}]}  | Field items[0].count: expected a 32-bit integer
+          {'by_id':{'x':{}}}         | Field by_id.x: expected a 32-bit integer
+          {'at':'noon'}              | Field at: expected a time
+          """)
   void encodingErrorNamesTheField(String json, String reason) {
     assertInvalidData(reason, () -> proto(ORDER).encode(quoted(json), null));
   }
@@ -447,13 +452,13 @@ class ProtobufSchemaTest {
       delimiter = '|',
       textBlock =
           """
-      00 12ffffffff07 | Field note: the length is 2147483647
-      00 1001         | Field note: the wire type is 0
-      00 3201 08      | Field items[0].count: the record ends too early
-      00 00           | 0 is not a valid field number
-      0212            | indexes name no message
-      feffffff0f      | indexes name no message
-      """)
+          00 12ffffffff07 | Field note: the length is 2147483647
+          00 1001         | Field note: the wire type is 0
+          00 3201 08      | Field items[0].count: the record ends too early
+          00 00           | 0 is not a valid field number
+          0212            | indexes name no message
+          feffffff0f      | indexes name no message
+          """)
   void badRecordFailsWithTheReason(String bytes, String reason) {
     assertInvalidData(reason, () -> proto(ORDER).decode(hex(bytes)));
   }
@@ -480,17 +485,17 @@ class ProtobufSchemaTest {
       quoteCharacter = '`',
       textBlock =
           """
-      ``                                                           | empty
-      message M {                                                  | unexpected end of file
-      /* message M {}                                              | not closed
-      message M { optional N n = 1; }                              | 'N' is not defined
-      message M { optional bool a = 1; optional bool b = 1; }      | number 1 has already been used
-      message M { optional bool a = 536870912; }                   | above 536870911
-      message M { map<double, M> m = 1; }                          | keys of map m
-      syntax = 'proto3'; message M { optional group G = 1 {} }     | proto3 has no groups
-      message M { optional google.protobuf.Nothing n = 1; }        | is not defined
-      edition = '2023';                                            | edition
-      """)
+          ``                                                           | empty
+          message M {                                                  | unexpected end of file
+          /* message M {}                                              | not closed
+          message M { optional N n = 1; }                              | 'N' is not defined
+          message M { optional bool a = 1; optional bool b = 1; }      | number 1 has already been used
+          message M { optional bool a = 536870912; }                   | above 536870911
+          message M { map<double, M> m = 1; }                          | keys of map m
+          syntax = 'proto3'; message M { optional group G = 1 {} }     | proto3 has no groups
+          message M { optional google.protobuf.Nothing n = 1; }        | is not defined
+          edition = '2023';                                            | edition
+          """)
   void invalidSchemaIsRefusedWithTheReason(String text, String reason) {
     assertInvalidSchema(reason, () -> proto(text));
   }

@@ -65,11 +65,10 @@ public record AdminContext(
    */
   public <T> void readOnLane(Supplier<T> onLane, Consumer<T> inBackground) {
     lane()
-        .execute(
-            () -> {
-              T result = onLane.get();
-              background.execute(() -> inBackground.accept(result));
-            });
+        .execute(() -> {
+          T result = onLane.get();
+          background.execute(() -> inBackground.accept(result));
+        });
   }
 
   /**
@@ -119,10 +118,9 @@ public record AdminContext(
   MetricsSnapshot readMetrics() {
     return new MetricsSnapshot(
         metrics.registry().read().families().stream()
-            .filter(
-                family ->
-                    !isServerGauge(family)
-                        || (isServing() && ZkServerGauges.appliesToRole(family.name(), ensemble)))
+            .filter(family ->
+                !isServerGauge(family)
+                    || (isServing() && ZkServerGauges.appliesToRole(family.name(), ensemble)))
             .toList());
   }
 

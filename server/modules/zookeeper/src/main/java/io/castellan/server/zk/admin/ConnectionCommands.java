@@ -94,10 +94,9 @@ final class ConnectionCommands {
         .ensemble()
         .sessions()
         .byDeadline()
-        .forEach(
-            (deadlineMs, sessions) ->
-                sessionsByExpiry.put(
-                    deadlineMs, sessions.stream().map(SessionTrackerEntry::id).toList()));
+        .forEach((deadlineMs, sessions) ->
+            sessionsByExpiry.put(
+                deadlineMs, sessions.stream().map(SessionTrackerEntry::id).toList()));
     Map<Long, List<String>> ephemerals = new TreeMap<>();
     context
         .ensemble()
@@ -138,11 +137,10 @@ final class ConnectionCommands {
     context
         .ensemble()
         .watches()
-        .forEachDataPath(
-            (path, watchers) ->
-                byPath.put(
-                    JuteNullStringMarker.printable(path),
-                    watchers.stream().map(ConnectionCommands::sessionIdOf).toList()));
+        .forEachDataPath((path, watchers) ->
+            byPath.put(
+                JuteNullStringMarker.printable(path),
+                watchers.stream().map(ConnectionCommands::sessionIdOf).toList()));
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     fields.put("path_to_session_ids", byPath);
     return fields;

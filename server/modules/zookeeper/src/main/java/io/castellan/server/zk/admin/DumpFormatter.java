@@ -51,27 +51,22 @@ final class DumpFormatter {
     ensemble
         .sessions()
         .byDeadline()
-        .forEach(
-            (deadlineMs, bucket) ->
-                bucket.stream()
-                    .filter(SessionTrackerEntry::isLocal)
-                    .forEach(
-                        session ->
-                            local
-                                .computeIfAbsent(deadlineMs, key -> new ArrayList<>())
-                                .add(session)));
+        .forEach((deadlineMs, bucket) ->
+            bucket.stream()
+                .filter(SessionTrackerEntry::isLocal)
+                .forEach(session ->
+                    local.computeIfAbsent(deadlineMs, key -> new ArrayList<>()).add(session)));
     if (!local.isEmpty()) {
       appendSessions(release, text.append("Local "), local, clock);
     }
     Map<Long, Integer> global = new TreeMap<>(ensemble.tree().sessions());
     text.append("Global Sessions(").append(global.size()).append("):\n");
-    global.forEach(
-        (id, timeoutMs) ->
-            text.append("0x")
-                .append(Long.toHexString(id))
-                .append('\t')
-                .append(timeoutMs)
-                .append("ms\n"));
+    global.forEach((id, timeoutMs) ->
+        text.append("0x")
+            .append(Long.toHexString(id))
+            .append('\t')
+            .append(timeoutMs)
+            .append("ms\n"));
   }
 
   private static void appendSessions(
@@ -84,23 +79,20 @@ final class DumpFormatter {
         .append(byDeadline.size())
         .append(release.isFrom(TextRelease.R3_5) ? ")/(" + count : "")
         .append("):\n");
-    byDeadline.forEach(
-        (deadlineMs, bucket) -> {
-          appendExpiry(text, bucket.size(), deadlineMs, clock);
-          for (SessionTrackerEntry session : bucket) {
-            text.append("\t0x").append(Long.toHexString(session.id())).append('\n');
-          }
-        });
+    byDeadline.forEach((deadlineMs, bucket) -> {
+      appendExpiry(text, bucket.size(), deadlineMs, clock);
+      for (SessionTrackerEntry session : bucket) {
+        text.append("\t0x").append(Long.toHexString(session.id())).append('\n');
+      }
+    });
   }
 
   private static void appendEphemerals(StringBuilder text, Map<Long, Set<String>> bySession) {
     text.append("Sessions with Ephemerals (").append(bySession.size()).append("):\n");
-    bySession.forEach(
-        (session, paths) -> {
-          text.append("0x").append(Long.toHexString(session)).append(":\n");
-          paths.forEach(
-              path -> text.append('\t').append(LogMessageEscaper.escape(path)).append('\n'));
-        });
+    bySession.forEach((session, paths) -> {
+      text.append("0x").append(Long.toHexString(session)).append(":\n");
+      paths.forEach(path -> text.append('\t').append(LogMessageEscaper.escape(path)).append('\n'));
+    });
   }
 
   private static void appendConnections(
@@ -114,18 +106,17 @@ final class DumpFormatter {
         .append(")/(")
         .append(clients.all().size())
         .append("):\n");
-    byDeadline.forEach(
-        (deadlineMs, bucket) -> {
-          appendExpiry(text, bucket.size(), deadlineMs, clock);
-          for (ZkServerCnxn client : bucket) {
-            SessionTrackerEntry session = client.session();
-            text.append("\tip: ")
-                .append(client.remoteAddress())
-                .append(" sessionId: 0x")
-                .append(Long.toHexString(session == null ? 0 : session.id()))
-                .append('\n');
-          }
-        });
+    byDeadline.forEach((deadlineMs, bucket) -> {
+      appendExpiry(text, bucket.size(), deadlineMs, clock);
+      for (ZkServerCnxn client : bucket) {
+        SessionTrackerEntry session = client.session();
+        text.append("\tip: ")
+            .append(client.remoteAddress())
+            .append(" sessionId: 0x")
+            .append(Long.toHexString(session == null ? 0 : session.id()))
+            .append('\n');
+      }
+    });
   }
 
   /**

@@ -67,23 +67,22 @@ final class EnsembleCommands {
     ConnectedLearnerRegistry learners = context.ensemble().role().learners();
     List<Object> observers = new ArrayList<>();
     if (learners != null) {
-      learners.forEachSyncedObserver(
-          (connection, serverId) -> {
-            Map<String, Object> observer = new LinkedHashMap<>();
-            observer.put("remote_socket_address", peers.addressOf(connection));
-            observer.put("sid", serverId);
-            LearnerConnectionStats stats = peers.learnerStats(connection);
-            if (stats != null) {
-              observer.put("established", stats.establishedMs());
-              observer.put("queued_packets", stats.queuedPackets());
-              observer.put("queued_packets_size", stats.queuedBytes());
-              observer.put("packets_received", stats.received());
-              observer.put("packets_sent", stats.sent());
-              observer.put("requests", stats.requests());
-              observer.put("last_zxid", stats.lastZxid());
-            }
-            observers.add(observer);
-          });
+      learners.forEachSyncedObserver((connection, serverId) -> {
+        Map<String, Object> observer = new LinkedHashMap<>();
+        observer.put("remote_socket_address", peers.addressOf(connection));
+        observer.put("sid", serverId);
+        LearnerConnectionStats stats = peers.learnerStats(connection);
+        if (stats != null) {
+          observer.put("established", stats.establishedMs());
+          observer.put("queued_packets", stats.queuedPackets());
+          observer.put("queued_packets_size", stats.queuedBytes());
+          observer.put("packets_received", stats.received());
+          observer.put("packets_sent", stats.sent());
+          observer.put("requests", stats.requests());
+          observer.put("last_zxid", stats.lastZxid());
+        }
+        observers.add(observer);
+      });
     }
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     fields.put("synced_observers", observers.size());

@@ -77,18 +77,16 @@ public final class SnapshotCommands {
     } else {
       context
           .lane()
-          .execute(
-              () ->
-                  context
-                      .snapshots()
-                      .takeAndNotify(
-                          context.ensemble().snapshotImage(),
-                          restorer.writer(),
-                          (zxid, file) ->
-                              context
-                                  .background()
-                                  .execute(
-                                      () -> response.accept(snapshotResponse(call, zxid, file)))));
+          .execute(() ->
+              context
+                  .snapshots()
+                  .takeAndNotify(
+                      context.ensemble().snapshotImage(),
+                      restorer.writer(),
+                      (zxid, file) ->
+                          context
+                              .background()
+                              .execute(() -> response.accept(snapshotResponse(call, zxid, file)))));
     }
   }
 

@@ -190,10 +190,9 @@ final class StatusCommands {
                 result
                     .map(MntrMetricsSnapshot::fields)
                     .map(CommandResponse::of)
-                    .orElseGet(
-                        () ->
-                            CommandResponse.error(
-                                CommandResponse.INTERNAL_SERVER_ERROR, AdminContext.NOT_SERVING))),
+                    .orElseGet(() ->
+                        CommandResponse.error(
+                            CommandResponse.INTERNAL_SERVER_ERROR, AdminContext.NOT_SERVING))),
         () -> response.accept(CommandResponse.failed()));
   }
 

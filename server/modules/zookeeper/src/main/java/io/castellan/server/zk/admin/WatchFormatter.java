@@ -36,11 +36,10 @@ final class WatchFormatter {
         client
             .watched()
             .dataPaths()
-            .forEach(
-                path ->
-                    text.append('\t')
-                        .append(LogMessageEscaper.escape(JuteNullStringMarker.printable(path)))
-                        .append('\n'));
+            .forEach(path ->
+                text.append('\t')
+                    .append(LogMessageEscaper.escape(JuteNullStringMarker.printable(path)))
+                    .append('\n'));
       }
     }
     return text.append('\n').toString();
@@ -48,13 +47,12 @@ final class WatchFormatter {
 
   static String byPath(WatchManager watches) {
     StringBuilder text = new StringBuilder();
-    watches.forEachDataPath(
-        (path, watchers) -> {
-          text.append(LogMessageEscaper.escape(JuteNullStringMarker.printable(path))).append('\n');
-          for (ServerSideZnodeWatcher watcher : watchers) {
-            text.append('\t').append(sessionOf((ZkServerCnxn) watcher)).append('\n');
-          }
-        });
+    watches.forEachDataPath((path, watchers) -> {
+      text.append(LogMessageEscaper.escape(JuteNullStringMarker.printable(path))).append('\n');
+      for (ServerSideZnodeWatcher watcher : watchers) {
+        text.append('\t').append(sessionOf((ZkServerCnxn) watcher)).append('\n');
+      }
+    });
     return text.append('\n').toString();
   }
 

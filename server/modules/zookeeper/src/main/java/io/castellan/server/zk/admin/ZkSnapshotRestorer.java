@@ -87,16 +87,14 @@ public final class ZkSnapshotRestorer {
   void receive(HttpCall call, Consumer<RestoreResult> onComplete) {
     context
         .background()
-        .execute(
-            () -> {
-              if (inProgress) {
-                onComplete.accept(RestoreResult.failed("Another restore is in progress"));
-                return;
-              }
-              inProgress = true;
-              call.receive(
-                  new Upload(directories.restoreFile(), result -> finish(result, onComplete)));
-            });
+        .execute(() -> {
+          if (inProgress) {
+            onComplete.accept(RestoreResult.failed("Another restore is in progress"));
+            return;
+          }
+          inProgress = true;
+          call.receive(new Upload(directories.restoreFile(), result -> finish(result, onComplete)));
+        });
   }
 
   /** Deletes the uploaded file and reports the result. Runs on the admin lane. */
@@ -129,18 +127,17 @@ public final class ZkSnapshotRestorer {
     public void onChunk(ByteBuf chunk, Runnable next) {
       context
           .background()
-          .execute(
-              () -> {
-                try {
-                  store(chunk);
-                } catch (IOException | StorageException e) {
-                  failure = e;
-                  discardFile();
-                } finally {
-                  chunk.release();
-                }
-                next.run();
-              });
+          .execute(() -> {
+            try {
+              store(chunk);
+            } catch (IOException | StorageException e) {
+              failure = e;
+              discardFile();
+            } finally {
+              chunk.release();
+            }
+            next.run();
+          });
     }
 
     private void store(ByteBuf chunk) throws IOException {
@@ -182,38 +179,35 @@ public final class ZkSnapshotRestorer {
     public void onEnd() {
       context
           .background()
-          .execute(
-              () -> {
-                closeFile();
-                if (failure != null) {
-                  log.error(
-                      "Restore failed because the uploaded snapshot could not be written to disk"
-                          + " file={}",
-                      file,
-                      failure);
-                  onComplete.accept(
-                      RestoreResult.failed(
-                          "Failed to store the uploaded snapshot; see the server log"));
-                } else if (out == null) {
-                  onComplete.accept(
-                      new RestoreResult(0, "The request body contains no snapshot", true));
-                } else {
-                  load(file, onComplete);
-                }
-              });
+          .execute(() -> {
+            closeFile();
+            if (failure != null) {
+              log.error(
+                  "Restore failed because the uploaded snapshot could not be written to disk"
+                      + " file={}",
+                  file,
+                  failure);
+              onComplete.accept(
+                  RestoreResult.failed(
+                      "Failed to store the uploaded snapshot; see the server log"));
+            } else if (out == null) {
+              onComplete.accept(
+                  new RestoreResult(0, "The request body contains no snapshot", true));
+            } else {
+              load(file, onComplete);
+            }
+          });
     }
 
     @Override
     public void onAborted() {
       context
           .background()
-          .execute(
-              () -> {
-                closeFile();
-                log.info(
-                    "ZooKeeper restore was aborted because the snapshot upload was incomplete");
-                onComplete.accept(RestoreResult.failed("The snapshot upload was incomplete"));
-              });
+          .execute(() -> {
+            closeFile();
+            log.info("ZooKeeper restore was aborted because the snapshot upload was incomplete");
+            onComplete.accept(RestoreResult.failed("The snapshot upload was incomplete"));
+          });
     }
 
     private void closeFile() {
@@ -245,10 +239,8 @@ public final class ZkSnapshotRestorer {
     if (!context.ensemble().isStandalone()) {
       context
           .lane()
-          .execute(
-              () ->
-                  restoreEnsemble(
-                      loaded, outcome -> report(outcome, loaded, startNanos, onComplete)));
+          .execute(() ->
+              restoreEnsemble(loaded, outcome -> report(outcome, loaded, startNanos, onComplete)));
       return;
     }
     // Install the restored data tree from a timer, because timers always run on the lane's own
@@ -312,19 +304,18 @@ public final class ZkSnapshotRestorer {
     long elapsedMs = TimeUnit.NANOSECONDS.toMillis(context.lane().clock().nanoTime() - startNanos);
     context
         .background()
-        .execute(
-            () -> {
-              if (outcome.error() == null) {
-                context.metrics().admin().onRestored(elapsedMs);
-                log.warn(
-                    "Restored the data tree from an uploaded snapshot zxid=0x{} znodes={}"
-                        + " elapsedMs={}",
-                    Long.toHexString(outcome.zxid()),
-                    loaded.image().count(),
-                    elapsedMs);
-              }
-              onComplete.accept(outcome);
-            });
+        .execute(() -> {
+          if (outcome.error() == null) {
+            context.metrics().admin().onRestored(elapsedMs);
+            log.warn(
+                "Restored the data tree from an uploaded snapshot zxid=0x{} znodes={}"
+                    + " elapsedMs={}",
+                Long.toHexString(outcome.zxid()),
+                loaded.image().count(),
+                elapsedMs);
+          }
+          onComplete.accept(outcome);
+        });
   }
 
   private RestoreResult replaceTree(ZnodeTree loaded) {

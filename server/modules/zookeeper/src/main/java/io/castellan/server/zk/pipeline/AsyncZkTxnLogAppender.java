@@ -63,16 +63,14 @@ final class AsyncZkTxnLogAppender {
    */
   void runAfterFsync(Supplier<Runnable> diskTask, Runnable next) {
     handOff();
-    txnlog.execute(
-        () -> {
-          fsync();
-          Runnable followUp = diskTask.get();
-          ensemble.execute(
-              () -> {
-                followUp.run();
-                next.run();
-              });
-        });
+    txnlog.execute(() -> {
+      fsync();
+      Runnable followUp = diskTask.get();
+      ensemble.execute(() -> {
+        followUp.run();
+        next.run();
+      });
+    });
   }
 
   /**

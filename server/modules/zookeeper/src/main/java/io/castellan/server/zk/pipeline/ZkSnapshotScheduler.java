@@ -63,14 +63,13 @@ public final class ZkSnapshotScheduler {
           hex(image));
       return;
     }
-    lane.execute(
-        () -> {
-          try {
-            write(image, writer);
-          } finally {
-            busy.set(false);
-          }
-        });
+    lane.execute(() -> {
+      try {
+        write(image, writer);
+      } finally {
+        busy.set(false);
+      }
+    });
   }
 
   /** A callback that is notified when a requested snapshot has been written or has failed. */

@@ -189,16 +189,15 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
         verifier.voters().stream().filter(id -> id != self && verifier.isVoter(self)).toList();
     long leader = leader();
     return poll.ask(others, leader, quorumConfig.configText())
-        .thenApply(
-            found ->
-                StopRule.polled(
-                    self,
-                    leader,
-                    verifier.voters(),
-                    found.inSync(),
-                    found.silent(),
-                    verifier::isQuorum,
-                    found.reports()));
+        .thenApply(found ->
+            StopRule.polled(
+                self,
+                leader,
+                verifier.voters(),
+                found.inSync(),
+                found.silent(),
+                verifier::isQuorum,
+                found.reports()));
   }
 
   /** Tests this server's links to the voters. */
@@ -272,11 +271,10 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
     config.quorumConfig().activate(newer);
     adopting = true;
     pipeline.execute(List.of(new ZabAction.ActivateConfig(newer)));
-    pipeline.afterPendingActions(
-        () -> {
-          adopting = false;
-          listener.onConfigAdopted();
-        });
+    pipeline.afterPendingActions(() -> {
+      adopting = false;
+      listener.onConfigAdopted();
+    });
   }
 
   private void execute(ElectionStep output) {

@@ -295,11 +295,10 @@ public final class QuorumPeer
   }
 
   private void searchTxnLog(long connection, long zxid) {
-    historyLane.execute(
-        () -> {
-          boolean found = syncSource.canSyncFrom(zxid);
-          lane.execute(() -> pipeline.execute(pipeline.role().onLogSearched(connection, found)));
-        });
+    historyLane.execute(() -> {
+      boolean found = syncSource.canSyncFrom(zxid);
+      lane.execute(() -> pipeline.execute(pipeline.role().onLogSearched(connection, found)));
+    });
   }
 
   private void serve(ZabAction.StartServing serve) {
@@ -320,11 +319,10 @@ public final class QuorumPeer
       // This code is reached only if the lane is running, because isTerminated() also returns true
       // for a lane that was never started.
       CountDownLatch stopped = new CountDownLatch(1);
-      lane.execute(
-          () -> {
-            lifecycle.stop();
-            stopped.countDown();
-          });
+      lane.execute(() -> {
+        lifecycle.stop();
+        stopped.countDown();
+      });
       try {
         boolean unused = stopped.await(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       } catch (InterruptedException e) {

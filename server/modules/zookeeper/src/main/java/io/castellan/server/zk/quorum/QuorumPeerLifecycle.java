@@ -420,18 +420,17 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     // Fsync the transaction log only after the remaining actions of the previous Zab role have run,
     // so that the fsync includes the transactions that those actions log.
     pipeline.execute(List.of(new ZabAction.Fsync()));
-    pipeline.afterPendingActions(
-        () -> {
-          recordEpochEnd(role);
-          if (role instanceof ZabObserverRole
-              && !roleConfig.observerLogs()
-              && !quorumConfig.isObserver()) {
-            // An observer with syncEnabled=false is becoming a voter, so its in-memory state must
-            // be made durable.
-            pipeline.execute(List.of(new ZabAction.InstallSnapshot(pipeline.snapshotImage())));
-          }
-          pipeline.afterPendingActions(() -> startNextRole(next));
-        });
+    pipeline.afterPendingActions(() -> {
+      recordEpochEnd(role);
+      if (role instanceof ZabObserverRole
+          && !roleConfig.observerLogs()
+          && !quorumConfig.isObserver()) {
+        // An observer with syncEnabled=false is becoming a voter, so its in-memory state must
+        // be made durable.
+        pipeline.execute(List.of(new ZabAction.InstallSnapshot(pipeline.snapshotImage())));
+      }
+      pipeline.afterPendingActions(() -> startNextRole(next));
+    });
   }
 
   private void recordEpochEnd(ZabRole ended) {

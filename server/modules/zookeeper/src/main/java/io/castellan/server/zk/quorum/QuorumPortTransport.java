@@ -137,17 +137,16 @@ final class QuorumPortTransport implements AutoCloseable {
     new Dialer()
         .connect(
             bootstrap, InetSocketAddress.createUnresolved(leader.getHostString(), leader.getPort()))
-        .addListener(
-            (Future<Channel> future) -> {
-              if (!future.isSuccess()) {
-                log.info(
-                    "Cannot connect to the ZooKeeper leader's quorum port yet leader={} reason={}",
-                    leader,
-                    future.cause().getMessage());
-              }
-              connected.accept(
-                  future.isSuccess() ? future.getNow().pipeline().get(ZabConnection.class) : null);
-            });
+        .addListener((Future<Channel> future) -> {
+          if (!future.isSuccess()) {
+            log.info(
+                "Cannot connect to the ZooKeeper leader's quorum port yet leader={} reason={}",
+                leader,
+                future.cause().getMessage());
+          }
+          connected.accept(
+              future.isSuccess() ? future.getNow().pipeline().get(ZabConnection.class) : null);
+        });
   }
 
   @Override

@@ -453,13 +453,12 @@ final class ZabConnection extends ByteToMessageDecoder {
     try {
       channel
           .eventLoop()
-          .execute(
-              () -> {
-                for (Object part : parts) {
-                  write(part);
-                }
-                channel.flush();
-              });
+          .execute(() -> {
+            for (Object part : parts) {
+              write(part);
+            }
+            channel.flush();
+          });
     } catch (RejectedExecutionException eventLoopEnded) {
       parts.forEach(ReferenceCountUtil::release);
     }

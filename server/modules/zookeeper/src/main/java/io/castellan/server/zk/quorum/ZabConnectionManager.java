@@ -304,10 +304,9 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
 
   @Override
   public void onHeapTooSmall(HeapTooSmallException cause) {
-    lane.execute(
-        () -> {
-          throw cause;
-        });
+    lane.execute(() -> {
+      throw cause;
+    });
   }
 
   private void dispatch(ZabConnection connection, List<ZabMessage> messages) {
@@ -393,21 +392,20 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
 
   @Override
   public void onClosed(ZabConnection connection) {
-    lane.execute(
-        () -> {
-          if (connection == leader) {
-            leader = null;
-            log.debug("Lost the connection to the leader peer={}", connection.peer());
-            peer.onClosed(ZabRole.LEADER_CONNECTION);
-          } else if (learners.remove(connection.id()) != null) {
-            heldLearnerInfo.remove(connection.id());
-            log.info(
-                "A follower or observer disconnected from this server learner=[{}] peer={}",
-                connection.name(),
-                connection.peer());
-            peer.onClosed(connection.id());
-          }
-        });
+    lane.execute(() -> {
+      if (connection == leader) {
+        leader = null;
+        log.debug("Lost the connection to the leader peer={}", connection.peer());
+        peer.onClosed(ZabRole.LEADER_CONNECTION);
+      } else if (learners.remove(connection.id()) != null) {
+        heldLearnerInfo.remove(connection.id());
+        log.info(
+            "A follower or observer disconnected from this server learner=[{}] peer={}",
+            connection.name(),
+            connection.peer());
+        peer.onClosed(connection.id());
+      }
+    });
   }
 
   @Override

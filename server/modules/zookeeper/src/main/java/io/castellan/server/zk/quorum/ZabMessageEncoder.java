@@ -142,11 +142,10 @@ final class ZabMessageEncoder {
   private static void writeSessions(ZabMessage.PingResponse pingResponse, JuteWriter data) {
     pingResponse
         .sessions()
-        .forEach(
-            (id, timeoutMs) -> {
-              data.writeLong(id);
-              data.writeInt(timeoutMs);
-            });
+        .forEach((id, timeoutMs) -> {
+          data.writeLong(id);
+          data.writeInt(timeoutMs);
+        });
   }
 
   private void writePacketHeader(PacketType type, long zxid) {

@@ -78,15 +78,14 @@ final class MissingZkDataFileDetector {
     if (snapshot != null && Files.notExists(snapshot.path())) {
       missing.add(snapshot.path());
     }
-    lastZxids.forEach(
-        (file, lastZxid) -> {
-          if (Files.notExists(file)) {
-            missing.add(file);
-            if (lastZxid != STILL_OPEN) {
-              onLost(lastZxid);
-            }
-          }
-        });
+    lastZxids.forEach((file, lastZxid) -> {
+      if (Files.notExists(file)) {
+        missing.add(file);
+        if (lastZxid != STILL_OPEN) {
+          onLost(lastZxid);
+        }
+      }
+    });
     return missing;
   }
 

@@ -49,25 +49,22 @@ public final class SnapshotEncoder {
   public void writeHead(JuteWriter jute, Runnable afterEntry) {
     Map<Long, Integer> sessions = source.sessions();
     jute.writeInt(sessions.size());
-    sessions.forEach(
-        (id, timeoutMs) -> {
-          jute.writeLong(id);
-          jute.writeInt(timeoutMs);
-          afterEntry.run();
-        });
-    source.forEachAcl(
-        acl -> {
-          if (!isOpen(acl)) {
-            aclIds.putIfAbsent(new AclKey(acl), aclIds.size() + 1L);
-          }
-        });
+    sessions.forEach((id, timeoutMs) -> {
+      jute.writeLong(id);
+      jute.writeInt(timeoutMs);
+      afterEntry.run();
+    });
+    source.forEachAcl(acl -> {
+      if (!isOpen(acl)) {
+        aclIds.putIfAbsent(new AclKey(acl), aclIds.size() + 1L);
+      }
+    });
     jute.writeInt(aclIds.size());
-    aclIds.forEach(
-        (key, id) -> {
-          jute.writeLong(id);
-          Acl.writeList(key.acl(), jute);
-          afterEntry.run();
-        });
+    aclIds.forEach((key, id) -> {
+      jute.writeLong(id);
+      Acl.writeList(key.acl(), jute);
+      afterEntry.run();
+    });
   }
 
   /** Writes one node. {@link #writeHead} must have been called. */

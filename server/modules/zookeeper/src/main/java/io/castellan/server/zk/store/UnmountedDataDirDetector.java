@@ -48,19 +48,18 @@ final class UnmountedDataDirDetector {
    * @throws StorageException if a directory is no longer on its volume
    */
   void ensureDirectories() {
-    volumesAtStart.forEach(
-        (directory, volume) -> {
-          if (!volume.equals(volumeOf.apply(directory))) {
-            throw StorageException.invalidState(
-                directory,
-                "the directory is no longer on the volume that it was on at start; mount that"
-                    + " volume again and restart");
-          }
-          if (Files.notExists(directory)) {
-            log.warn(Fault.DATA_DIR_DELETED.text() + " dir={}", directory);
-            DurableFileOps.createDirectory(directory);
-          }
-        });
+    volumesAtStart.forEach((directory, volume) -> {
+      if (!volume.equals(volumeOf.apply(directory))) {
+        throw StorageException.invalidState(
+            directory,
+            "the directory is no longer on the volume that it was on at start; mount that"
+                + " volume again and restart");
+      }
+      if (Files.notExists(directory)) {
+        log.warn(Fault.DATA_DIR_DELETED.text() + " dir={}", directory);
+        DurableFileOps.createDirectory(directory);
+      }
+    });
   }
 
   /**

@@ -120,11 +120,10 @@ public final class ZkSnapshotFileWriter {
     jute.writeLong(ZkSnapshotFormat.DBID);
     SnapshotEncoder encoder = new SnapshotEncoder(source);
     encoder.writeHead(jute, this::flushIfLarge);
-    source.forEachNode(
-        (path, data, acl, stat) -> {
-          encoder.writeNode(jute, path, data, acl, stat);
-          flushIfLarge();
-        });
+    source.forEachNode((path, data, acl, stat) -> {
+      encoder.writeNode(jute, path, data, acl, stat);
+      flushIfLarge();
+    });
     jute.writeString(ZkSnapshotFormat.END);
     seal();
     @Nullable TxnDigest digest = config.digest() ? source.digest() : null;

@@ -80,10 +80,8 @@ final class SnapshotTextPrinter implements SnapshotZnodeVisitor {
   public void endLoad() {
     out.println(SEPARATOR);
     out.println("Session Details (sid, timeout, ephemeralCount):");
-    sessionTimeoutsMs.forEach(
-        (id, timeoutMs) ->
-            out.println(
-                padded(id) + ", " + timeoutMs + ", " + ephemeralCounts.getOrDefault(id, 0)));
+    sessionTimeoutsMs.forEach((id, timeoutMs) ->
+        out.println(padded(id) + ", " + timeoutMs + ", " + ephemeralCounts.getOrDefault(id, 0)));
     out.println(SEPARATOR);
     out.println("Last zxid: 0x" + Long.toHexString(lastZxid));
   }

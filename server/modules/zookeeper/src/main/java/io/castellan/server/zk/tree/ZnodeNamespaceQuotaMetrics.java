@@ -61,12 +61,11 @@ public final class ZnodeNamespaceQuotaMetrics {
   private Map<String, Number> limits(
       Function<ZnodeQuotaUsage, ZnodeQuotaUsage.LimitAndUsage> amount) {
     Map<String, Number> limits = new TreeMap<>();
-    byNamespace.forEach(
-        (namespace, usage) -> {
-          if (amount.apply(usage).isLimited()) {
-            limits.put(namespace, amount.apply(usage).limit());
-          }
-        });
+    byNamespace.forEach((namespace, usage) -> {
+      if (amount.apply(usage).isLimited()) {
+        limits.put(namespace, amount.apply(usage).limit());
+      }
+    });
     return limits;
   }
 

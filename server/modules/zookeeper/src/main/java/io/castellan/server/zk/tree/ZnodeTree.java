@@ -372,13 +372,12 @@ public final class ZnodeTree {
     List<String> ttlZnodes = new ArrayList<>();
     ephemerals
         .bySession()
-        .forEach(
-            (session, paths) -> {
-              if (sessionTimeoutsMs.containsKey(session)) {
-                return;
-              }
-              (ZnodeType.isTtlOwner(session) ? ttlZnodes : orphans).addAll(paths);
-            });
+        .forEach((session, paths) -> {
+          if (sessionTimeoutsMs.containsKey(session)) {
+            return;
+          }
+          (ZnodeType.isTtlOwner(session) ? ttlZnodes : orphans).addAll(paths);
+        });
     if (!ttlZnodes.isEmpty()) {
       log.warn(
           "Found TTL znodes, but TTL support is off; they are kept and do not expire. Set"

@@ -41,9 +41,8 @@ final class OutstandingProposals {
   void setQuorumVerifier(JointQuorumVerifier quorumVerifier) {
     List<PendingProposal> all = List.copyOf(pending);
     pending.clear();
-    all.forEach(
-        proposal ->
-            pending.add(new PendingProposal(proposal.txn, quorumVerifier, proposal.proposedMs)));
+    all.forEach(proposal ->
+        pending.add(new PendingProposal(proposal.txn, quorumVerifier, proposal.proposedMs)));
   }
 
   int count() {
@@ -148,12 +147,11 @@ final class OutstandingProposals {
 
   private Set<Long> serversWith(long zxid) {
     Set<Long> servers = new HashSet<>();
-    ackedUpTo.forEach(
-        (server, acked) -> {
-          if (acked >= zxid) {
-            servers.add(server);
-          }
-        });
+    ackedUpTo.forEach((server, acked) -> {
+      if (acked >= zxid) {
+        servers.add(server);
+      }
+    });
     return servers;
   }
 }

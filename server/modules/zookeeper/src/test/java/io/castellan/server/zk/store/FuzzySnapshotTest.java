@@ -98,12 +98,11 @@ class FuzzySnapshotTest {
   private static Map<String, Object> describe(ZnodeTree tree) {
     Map<String, Object> nodes = new TreeMap<>();
     tree.image()
-        .forEach(
-            (path, node) -> {
-              if (!path.startsWith(ImmutableDataTree.ZOOKEEPER)) {
-                nodes.put(path, List.of(Arrays.toString(node.data()), node.acl(), node.stat()));
-              }
-            });
+        .forEach((path, node) -> {
+          if (!path.startsWith(ImmutableDataTree.ZOOKEEPER)) {
+            nodes.put(path, List.of(Arrays.toString(node.data()), node.acl(), node.stat()));
+          }
+        });
     nodes.put("count", tree.image().count());
     nodes.put("ephemerals", tree.ephemerals().of(SESSION).stream().sorted().toList());
     return nodes;

@@ -116,9 +116,8 @@ class ZkSnapshotFuzzTest implements FuzzTarget {
   private static List<String> nodes(ZnodeTree tree) {
     List<String> nodes = new ArrayList<>();
     tree.image()
-        .forEach(
-            (path, node) ->
-                nodes.add(path + Arrays.toString(node.data()) + node.acl() + node.statPersisted()));
+        .forEach((path, node) ->
+            nodes.add(path + Arrays.toString(node.data()) + node.acl() + node.statPersisted()));
     nodes.sort(null);
     return nodes;
   }

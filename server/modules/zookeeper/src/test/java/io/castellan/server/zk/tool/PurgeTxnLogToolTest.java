@@ -30,10 +30,8 @@ class PurgeTxnLogToolTest {
       Path castellan = fill("castellan" + separate, separate);
       String logs = separate ? "log" : "data";
       String expected =
-          ApacheZkToolOutputCapture.of(
-              () ->
-                  PurgeTxnLog.purge(
-                      apache.resolve(logs).toFile(), apache.resolve("data").toFile(), 3));
+          ApacheZkToolOutputCapture.of(() ->
+              PurgeTxnLog.purge(apache.resolve(logs).toFile(), apache.resolve("data").toFile(), 3));
       CapturedToolOutput output =
           separate
               ? run(

@@ -64,23 +64,20 @@ class SnapshotDataTreeBuilderTest {
     assertEquals(expected.count(), actual.count(), "seed " + seed);
     assertEquals(expected.pathAndDataBytes(), actual.pathAndDataBytes(), "seed " + seed);
     Set<String> expectedNonPersistent = new HashSet<>();
-    expected.forEach(
-        (path, node) -> {
-          assertEquals(node.children().count(), node.children().names().size(), "seed " + seed);
-          if (node.kind() != ZnodeType.PERSISTENT) {
-            expectedNonPersistent.add(path);
-          }
-        });
+    expected.forEach((path, node) -> {
+      assertEquals(node.children().count(), node.children().names().size(), "seed " + seed);
+      if (node.kind() != ZnodeType.PERSISTENT) {
+        expectedNonPersistent.add(path);
+      }
+    });
     assertEquals(expectedNonPersistent, nonPersistentPaths, "seed " + seed);
   }
 
   private static Map<String, String> describe(ImmutableDataTree image) {
     Map<String, String> text = new LinkedHashMap<>();
-    image.forEach(
-        (path, node) ->
-            text.put(
-                path,
-                node.statPersisted() + " " + node.acl() + " " + node.children().names().size()));
+    image.forEach((path, node) ->
+        text.put(
+            path, node.statPersisted() + " " + node.acl() + " " + node.children().names().size()));
     return text;
   }
 

@@ -52,18 +52,12 @@ final class AckedWritesSurviveInvariant {
     Znode mark = tree.image().find(RESTORED);
     long startZxid = mark == null ? 0 : mark.czxid();
     assertTrue(startZxid >= restoredZxid, () -> "server " + server + " lacks a confirmed restore");
-    writes.forEach(
-        (path, zxid) ->
-            assertEquals(
-                zxid > startZxid,
-                tree.image().find(path) != null,
-                () ->
-                    "server "
-                        + server
-                        + " has the acknowledged write "
-                        + path
-                        + " "
-                        + Zxid.hex(zxid)));
+    writes.forEach((path, zxid) ->
+        assertEquals(
+            zxid > startZxid,
+            tree.image().find(path) != null,
+            () ->
+                "server " + server + " has the acknowledged write " + path + " " + Zxid.hex(zxid)));
   }
 
   int count() {

@@ -109,14 +109,13 @@ final class SimulatedEnsemble {
     if (!server.host.isUp()) {
       return;
     }
-    server.host.runWhenResumed(
-        () -> {
-          if (message instanceof ElectionMessage notification) {
-            server.onNotification(from, notification);
-          } else {
-            server.peers().onSegment(from, (SimulatedQuorumPeerConnections.Segment) message);
-          }
-        });
+    server.host.runWhenResumed(() -> {
+      if (message instanceof ElectionMessage notification) {
+        server.onNotification(from, notification);
+      } else {
+        server.peers().onSegment(from, (SimulatedQuorumPeerConnections.Segment) message);
+      }
+    });
   }
 
   long storeImage(ZkSnapshotContents image) {
@@ -344,10 +343,7 @@ final class SimulatedEnsemble {
   private boolean haveConverged() {
     long digest = servers.get(0).tree().image().digest();
     return servers.stream()
-        .allMatch(
-            s ->
-                s.isServing()
-                    && s.tree().image().digest() == digest
-                    && s.role().outstanding() == 0);
+        .allMatch(s ->
+            s.isServing() && s.tree().image().digest() == digest && s.role().outstanding() == 0);
   }
 }

@@ -690,13 +690,12 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     serving = false;
     execute(finalActions);
     execute(List.of(new ZabAction.Fsync()));
-    afterPendingActions(
-        () -> {
-          if (epochEnd > 0) {
-            write("epochEnd", epochEnd, false);
-          }
-          onLeft(next);
-        });
+    afterPendingActions(() -> {
+      if (epochEnd > 0) {
+        write("epochEnd", epochEnd, false);
+      }
+      onLeft(next);
+    });
   }
 
   /** Runs the task after all pending actions have been executed. */

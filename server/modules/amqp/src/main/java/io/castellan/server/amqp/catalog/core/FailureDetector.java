@@ -66,12 +66,11 @@ final class FailureDetector {
     keep(silentSinceMs, silent);
     keep(brokenSinceMs, broken);
     cutUntilMs.values().removeIf(untilMs -> untilMs < atMs);
-    brokenSinceMs.forEach(
-        (link, sinceMs) -> {
-          if (atMs - sinceMs >= SETTLE_MS) {
-            cutUntilMs.put(link, atMs + CUT_MEMORY_MS);
-          }
-        });
+    brokenSinceMs.forEach((link, sinceMs) -> {
+      if (atMs - sinceMs >= SETTLE_MS) {
+        cutUntilMs.put(link, atMs + CUT_MEMORY_MS);
+      }
+    });
   }
 
   private <K> void keep(Map<K, Long> sinceMs, Set<K> current) {

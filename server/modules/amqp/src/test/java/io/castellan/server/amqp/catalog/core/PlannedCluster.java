@@ -270,16 +270,15 @@ final class PlannedCluster {
       }
     }
     List<TopicView> topics = new ArrayList<>();
-    logs.forEach(
-        (kind, all) ->
-            topics.add(
-                new TopicView(
-                    kind.name(),
-                    kind,
-                    kind == Kind.DEFINITIONS ? Integer.MAX_VALUE : 3,
-                    minInSync.getOrDefault(kind, 1),
-                    all.stream().map(Log::placement).toList(),
-                    balancing && kind == Kind.STREAM)));
+    logs.forEach((kind, all) ->
+        topics.add(
+            new TopicView(
+                kind.name(),
+                kind,
+                kind == Kind.DEFINITIONS ? Integer.MAX_VALUE : 3,
+                minInSync.getOrDefault(kind, 1),
+                all.stream().map(Log::placement).toList(),
+                balancing && kind == Kind.STREAM)));
     host.decides = host.planner.observe(nodes, definitions.placement(), false, now * 1000L);
     for (PlannedChange change : host.planner.plan(topics, this::registration)) {
       lastChange = now;

@@ -230,10 +230,8 @@ class PlannerSimulationTest {
         (cluster, hosts, random) -> {
           cluster.hosts.get(0).serving = false;
           assertSettles(cluster);
-          cluster.logs.forEach(
-              (kind, logs) ->
-                  assertTrue(
-                      kind == Kind.STREAM || logs.stream().noneMatch(log -> log.leader == 0)));
+          cluster.logs.forEach((kind, logs) ->
+              assertTrue(kind == Kind.STREAM || logs.stream().noneMatch(log -> log.leader == 0)));
         });
   }
 

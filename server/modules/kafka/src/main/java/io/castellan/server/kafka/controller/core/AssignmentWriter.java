@@ -71,15 +71,14 @@ final class AssignmentWriter {
    */
   List<ControllerPartitionState> onTooLarge(ControllerTopicState topic) {
     List<ControllerPartitionState> rejected = new ArrayList<>();
-    topic.assignmentsInFlight.forEach(
-        (partitionIndex, change) -> {
-          ControllerPartitionState partition = topic.partitions.get(partitionIndex);
-          if (partition != null
-              && !change.equals(partition.assignment)
-              && topic.pendingAssignments.remove(partitionIndex, change)) {
-            rejected.add(partition);
-          }
-        });
+    topic.assignmentsInFlight.forEach((partitionIndex, change) -> {
+      ControllerPartitionState partition = topic.partitions.get(partitionIndex);
+      if (partition != null
+          && !change.equals(partition.assignment)
+          && topic.pendingAssignments.remove(partitionIndex, change)) {
+        rejected.add(partition);
+      }
+    });
     return rejected;
   }
 

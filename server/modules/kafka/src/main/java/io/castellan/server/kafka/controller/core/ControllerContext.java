@@ -47,11 +47,10 @@ final class ControllerContext {
    */
   Set<Integer> withPossibleDataLoss(Set<Integer> brokers) {
     Set<Integer> dataLossSuspects = new HashSet<>(brokers);
-    dataLossSuspects.removeIf(
-        id -> {
-          BrokerImage broker = liveBrokers.get(id);
-          return broker == null || !broker.possibleDataLoss();
-        });
+    dataLossSuspects.removeIf(id -> {
+      BrokerImage broker = liveBrokers.get(id);
+      return broker == null || !broker.possibleDataLoss();
+    });
     return dataLossSuspects;
   }
 

@@ -114,59 +114,54 @@ public final class ControllerStateMachine {
       Map<Integer, BrokerImage> brokers,
       Collection<StoredTopic> snapshots,
       Set<String> deleteRequests) {
-    return process(
-        output -> {
-          context.liveBrokers.putAll(brokers);
-          output.delta().setBrokers(context.liveBrokers);
-          output.delta().setController(context.config.brokerId());
-          snapshots.stream()
-              .map(StoredTopic::name)
-              .filter(name -> deletions.isDeletable(name) && deleteRequests.contains(name))
-              .forEach(context.topicsToDelete::add);
-          addTopics(snapshots, output);
-          deletions.onDeleteRequests(deleteRequests, output);
-          deletions.resumeDeletions(output);
-        });
+    return process(output -> {
+      context.liveBrokers.putAll(brokers);
+      output.delta().setBrokers(context.liveBrokers);
+      output.delta().setController(context.config.brokerId());
+      snapshots.stream()
+          .map(StoredTopic::name)
+          .filter(name -> deletions.isDeletable(name) && deleteRequests.contains(name))
+          .forEach(context.topicsToDelete::add);
+      addTopics(snapshots, output);
+      deletions.onDeleteRequests(deleteRequests, output);
+      deletions.resumeDeletions(output);
+    });
   }
 
   /** Handles a change in the set of live brokers. */
   public ControllerEventSideEffects onBrokersChanged(Map<Integer, BrokerImage> brokers) {
-    return process(
-        output -> {
-          Set<Integer> deadBrokers = new HashSet<>();
-          context.liveBrokers.forEach(
-              (id, broker) -> {
-                BrokerImage current = brokers.get(id);
-                if (current == null || current.epoch() != broker.epoch()) {
-                  // A restarted broker is handled as a dead broker and then as a new one, because
-                  // it lost its in-memory state.
-                  deadBrokers.add(id);
-                }
-              });
-          Set<Integer> newBrokers = new HashSet<>(brokers.keySet());
-          newBrokers.removeIf(
-              id -> context.liveBrokers.containsKey(id) && !deadBrokers.contains(id));
-          output.delta().setBrokers(brokers);
-          deadBrokers.forEach(context::removeBroker);
-          reconcilePartitionsOn(deadBrokers, output);
-          context.liveBrokers.putAll(brokers);
-          Set<Integer> dataLossSuspects = context.withPossibleDataLoss(newBrokers);
-          if (!dataLossSuspects.isEmpty()) {
-            for (ControllerTopicState topic : context.topics.values()) {
-              topic
-                  .partitions
-                  .values()
-                  .forEach(partition -> partition.addDataLossSuspects(dataLossSuspects));
-            }
-          }
-          reconcilePartitionsOn(newBrokers, output);
-          context
-              .topics
+    return process(output -> {
+      Set<Integer> deadBrokers = new HashSet<>();
+      context.liveBrokers.forEach((id, broker) -> {
+        BrokerImage current = brokers.get(id);
+        if (current == null || current.epoch() != broker.epoch()) {
+          // A restarted broker is handled as a dead broker and then as a new one, because
+          // it lost its in-memory state.
+          deadBrokers.add(id);
+        }
+      });
+      Set<Integer> newBrokers = new HashSet<>(brokers.keySet());
+      newBrokers.removeIf(id -> context.liveBrokers.containsKey(id) && !deadBrokers.contains(id));
+      output.delta().setBrokers(brokers);
+      deadBrokers.forEach(context::removeBroker);
+      reconcilePartitionsOn(deadBrokers, output);
+      context.liveBrokers.putAll(brokers);
+      Set<Integer> dataLossSuspects = context.withPossibleDataLoss(newBrokers);
+      if (!dataLossSuspects.isEmpty()) {
+        for (ControllerTopicState topic : context.topics.values()) {
+          topic
+              .partitions
               .values()
-              .forEach(
-                  topic -> partitionStateMachine.sendStatesToBrokers(topic, newBrokers, output));
-          deletions.resendToBrokers(newBrokers, output);
-        });
+              .forEach(partition -> partition.addDataLossSuspects(dataLossSuspects));
+        }
+      }
+      reconcilePartitionsOn(newBrokers, output);
+      context
+          .topics
+          .values()
+          .forEach(topic -> partitionStateMachine.sendStatesToBrokers(topic, newBrokers, output));
+      deletions.resendToBrokers(newBrokers, output);
+    });
   }
 
   /** Handles topics that were newly read from ZooKeeper. */
@@ -210,14 +205,12 @@ public final class ControllerStateMachine {
 
   /** Handles a change of the cluster-wide topic defaults. */
   public ControllerEventSideEffects onClusterConfigChanged() {
-    return process(
-        output ->
-            context
-                .topics
-                .values()
-                .forEach(
-                    topic ->
-                        partitionStateMachine.reconcile(topic, topic.partitions.values(), output)));
+    return process(output ->
+        context
+            .topics
+            .values()
+            .forEach(topic ->
+                partitionStateMachine.reconcile(topic, topic.partitions.values(), output)));
   }
 
   /**
@@ -225,28 +218,27 @@ public final class ControllerStateMachine {
    * logs.
    */
   public ControllerEventSideEffects onTopicsRemoved(Collection<String> names) {
-    return process(
-        output -> {
-          for (String name : names) {
-            ControllerTopicState topic = context.topics.get(name);
-            boolean deletedByController =
-                topic != null && topic.deleting && !deletions.hasPendingReplicas(name);
-            if (topic != null && !deletedByController) {
-              context.topics.remove(name);
-              output.removeTopic(topic.image(context));
-              deletions.stopReplicas(topic, false, output);
-              reassignments.onTopicRemoved(name, output);
-              topic
-                  .partitions
-                  .values()
-                  .forEach(removed -> output.markWriteCompleted(removed.topicPartition));
-              if (context.topicsToDelete.contains(name)) {
-                deletions.onTopicDeleted(name);
-                output.write(new MetadataWrite.RemoveDeleteRequest(name));
-              }
-            }
+    return process(output -> {
+      for (String name : names) {
+        ControllerTopicState topic = context.topics.get(name);
+        boolean deletedByController =
+            topic != null && topic.deleting && !deletions.hasPendingReplicas(name);
+        if (topic != null && !deletedByController) {
+          context.topics.remove(name);
+          output.removeTopic(topic.image(context));
+          deletions.stopReplicas(topic, false, output);
+          reassignments.onTopicRemoved(name, output);
+          topic
+              .partitions
+              .values()
+              .forEach(removed -> output.markWriteCompleted(removed.topicPartition));
+          if (context.topicsToDelete.contains(name)) {
+            deletions.onTopicDeleted(name);
+            output.write(new MetadataWrite.RemoveDeleteRequest(name));
           }
-        });
+        }
+      }
+    });
   }
 
   /** Handles topic deletion requests. */
@@ -265,13 +257,12 @@ public final class ControllerStateMachine {
         name,
         (topic, output) -> {
           Map<Integer, ReplicaAssignment> assigned = topicWriter.onWritten(topic, version);
-          topic.partitions.forEach(
-              (partitionIndex, partition) -> {
-                ReplicaAssignment assignment = assigned.get(partitionIndex);
-                if (assignment != null) {
-                  reassignments.onAssignmentWritten(partition, assignment, output);
-                }
-              });
+          topic.partitions.forEach((partitionIndex, partition) -> {
+            ReplicaAssignment assignment = assigned.get(partitionIndex);
+            if (assignment != null) {
+              reassignments.onAssignmentWritten(partition, assignment, output);
+            }
+          });
           if (version >= 0) {
             topicWriter.writePending(topic, output);
             output.markTopicChanged(topic);
@@ -314,14 +305,12 @@ public final class ControllerStateMachine {
 
   /** Handles a batch of successful state writes; see {@link #onStateWritten}. */
   public ControllerEventSideEffects onStatesWritten(Map<TopicPartition, Integer> versions) {
-    return process(
-        output ->
-            versions.forEach(
-                (topicPartition, version) ->
-                    onPartition(
-                        topicPartition,
-                        partition -> partitionStateMachine.onWritten(partition, version, output),
-                        output)));
+    return process(output ->
+        versions.forEach((topicPartition, version) ->
+            onPartition(
+                topicPartition,
+                partition -> partitionStateMachine.onWritten(partition, version, output),
+                output)));
   }
 
   /**
@@ -331,12 +320,11 @@ public final class ControllerStateMachine {
    */
   public ControllerEventSideEffects onStateConflict(
       TopicPartition topicPartition, StoredTopic.@Nullable VersionedState found) {
-    return process(
-        output ->
-            onPartition(
-                topicPartition,
-                partition -> partitionStateMachine.onConflict(partition, found, output),
-                output));
+    return process(output ->
+        onPartition(
+            topicPartition,
+            partition -> partitionStateMachine.onConflict(partition, found, output),
+            output));
   }
 
   /**
@@ -361,15 +349,14 @@ public final class ControllerStateMachine {
    * are notified.
    */
   public ControllerEventSideEffects onStateUnreadable(TopicPartition topicPartition) {
-    return process(
-        output ->
-            onPartition(
-                topicPartition,
-                partition -> {
-                  partition.stateUnreadable = true;
-                  PartitionStateMachine.abortWrite(partition, output);
-                },
-                output));
+    return process(output ->
+        onPartition(
+            topicPartition,
+            partition -> {
+              partition.stateUnreadable = true;
+              PartitionStateMachine.abortWrite(partition, output);
+            },
+            output));
   }
 
   /**
@@ -378,13 +365,11 @@ public final class ControllerStateMachine {
    */
   public ControllerEventSideEffects onIsrChangeNotification(
       TopicPartition topicPartition, StoredTopic.VersionedState stored) {
-    return process(
-        output ->
-            onPartition(
-                topicPartition,
-                partition ->
-                    partitionStateMachine.onIsrChangeNotification(partition, stored, output),
-                output));
+    return process(output ->
+        onPartition(
+            topicPartition,
+            partition -> partitionStateMachine.onIsrChangeNotification(partition, stored, output),
+            output));
   }
 
   /**
@@ -397,10 +382,9 @@ public final class ControllerStateMachine {
   public ControllerEventSideEffects onAlterPartition(
       Collection<IsrChangeRequest> requests,
       BiConsumer<IsrChangeRequest, @Nullable IsrChangeResult> resultConsumer) {
-    return process(
-        output ->
-            requests.forEach(
-                request -> resultConsumer.accept(request, isrChanges.process(request, output))));
+    return process(output ->
+        requests.forEach(
+            request -> resultConsumer.accept(request, isrChanges.process(request, output))));
   }
 
   /**
@@ -411,24 +395,22 @@ public final class ControllerStateMachine {
    */
   public ControllerEventSideEffects onReplicaDeleted(
       int replica, TopicPartition topicPartition, boolean deleted) {
-    return process(
-        output -> {
-          if (deleted) {
-            deletions.onReplicaDeleted(replica, topicPartition, output);
-          }
-        });
+    return process(output -> {
+      if (deleted) {
+        deletions.onReplicaDeleted(replica, topicPartition, output);
+      }
+    });
   }
 
   /** Handles the completed deletion of a topic's znodes. */
   public ControllerEventSideEffects onTopicDeleted(String name) {
-    return process(
-        output -> {
-          context.topics.remove(name);
-          deletions.onTopicDeleted(name);
-          // The topic is already gone from the cluster metadata. Publish its removal again anyway,
-          // to wake the requests that are waiting until the topic's name can be reused.
-          output.delta().removeTopic(name);
-        });
+    return process(output -> {
+      context.topics.remove(name);
+      deletions.onTopicDeleted(name);
+      // The topic is already gone from the cluster metadata. Publish its removal again anyway,
+      // to wake the requests that are waiting until the topic's name can be reused.
+      output.delta().removeTopic(name);
+    });
   }
 
   /**
@@ -436,16 +418,14 @@ public final class ControllerStateMachine {
    * which replicas are online.
    */
   public ControllerEventSideEffects onLogDirEvent(int broker) {
-    return process(
-        output -> {
-          Set<Integer> brokerIds = Set.of(broker);
-          context
-              .topics
-              .values()
-              .forEach(
-                  topic -> partitionStateMachine.sendStatesToBrokers(topic, brokerIds, output));
-          deletions.resendToBrokers(brokerIds, output);
-        });
+    return process(output -> {
+      Set<Integer> brokerIds = Set.of(broker);
+      context
+          .topics
+          .values()
+          .forEach(topic -> partitionStateMachine.sendStatesToBrokers(topic, brokerIds, output));
+      deletions.resendToBrokers(brokerIds, output);
+    });
   }
 
   /**
@@ -455,20 +435,17 @@ public final class ControllerStateMachine {
    */
   public ControllerEventSideEffects onLeaderAndIsrResponse(
       int broker, Map<TopicPartition, Boolean> failed) {
-    return process(
-        output ->
-            failed.forEach(
-                (topicPartition, isFailed) -> {
-                  ControllerTopicState topic = context.topics.get(topicPartition.topic());
-                  if (topic != null && context.setFailed(broker, topicPartition, isFailed)) {
-                    output.markTopicChanged(topic);
-                    onPartition(
-                        topicPartition,
-                        partition ->
-                            partitionStateMachine.reconcile(topic, List.of(partition), output),
-                        output);
-                  }
-                }));
+    return process(output ->
+        failed.forEach((topicPartition, isFailed) -> {
+          ControllerTopicState topic = context.topics.get(topicPartition.topic());
+          if (topic != null && context.setFailed(broker, topicPartition, isFailed)) {
+            output.markTopicChanged(topic);
+            onPartition(
+                topicPartition,
+                partition -> partitionStateMachine.reconcile(topic, List.of(partition), output),
+                output);
+          }
+        }));
   }
 
   /**
@@ -476,12 +453,11 @@ public final class ControllerStateMachine {
    * pending writes, {@link #partitionsLedBy} returns those that could not be moved.
    */
   public ControllerEventSideEffects onControlledShutdown(int broker) {
-    return process(
-        output -> {
-          if (context.liveBrokers.containsKey(broker) && context.shuttingDownBrokers.add(broker)) {
-            reconcilePartitionsOn(Set.of(broker), output);
-          }
-        });
+    return process(output -> {
+      if (context.liveBrokers.containsKey(broker) && context.shuttingDownBrokers.add(broker)) {
+        reconcilePartitionsOn(Set.of(broker), output);
+      }
+    });
   }
 
   /**
@@ -489,18 +465,16 @@ public final class ControllerStateMachine {
    * states, because its replicas may have been stopped.
    */
   public ControllerEventSideEffects onControlledShutdownCancelled(int broker) {
-    return process(
-        output -> {
-          if (context.shuttingDownBrokers.remove(broker)) {
-            reconcilePartitionsOn(Set.of(broker), output);
-            context
-                .topics
-                .values()
-                .forEach(
-                    topic ->
-                        partitionStateMachine.sendStatesToBrokers(topic, Set.of(broker), output));
-          }
-        });
+    return process(output -> {
+      if (context.shuttingDownBrokers.remove(broker)) {
+        reconcilePartitionsOn(Set.of(broker), output);
+        context
+            .topics
+            .values()
+            .forEach(
+                topic -> partitionStateMachine.sendStatesToBrokers(topic, Set.of(broker), output));
+      }
+    });
   }
 
   /** Returns the partitions that the broker leads and that have more than one replica. */
@@ -593,21 +567,20 @@ public final class ControllerStateMachine {
       }
       snapshot
           .states()
-          .forEach(
-              (partitionIndex, found) -> {
-                ControllerPartitionState partition = topic.partitions.get(partitionIndex);
-                if (partition != null) {
-                  partition.state = found.state();
-                  partition.version = found.version();
-                  partition.addDataLossSuspects(dataLossSuspects);
-                  // An ISR member outside the replica assignment is left over from a reassignment
-                  // that the previous controller cancelled. Such a replica must still be deleted.
-                  partition.abandonedReplicas =
-                      found.state().isr().stream()
-                          .filter(id -> !partition.assignment.replicas().contains(id))
-                          .toList();
-                }
-              });
+          .forEach((partitionIndex, found) -> {
+            ControllerPartitionState partition = topic.partitions.get(partitionIndex);
+            if (partition != null) {
+              partition.state = found.state();
+              partition.version = found.version();
+              partition.addDataLossSuspects(dataLossSuspects);
+              // An ISR member outside the replica assignment is left over from a reassignment
+              // that the previous controller cancelled. Such a replica must still be deleted.
+              partition.abandonedReplicas =
+                  found.state().isr().stream()
+                      .filter(id -> !partition.assignment.replicas().contains(id))
+                      .toList();
+            }
+          });
       // The previous controller may have started a reassignment without bumping the leader epoch,
       // and the leader ignores added replicas until it is bumped.
       topic.partitions.values().forEach(p -> p.needsEpochBump = p.assignment.isBeingReassigned());
@@ -666,12 +639,11 @@ public final class ControllerStateMachine {
 
   private ControllerEventSideEffects onTopic(String name, TopicEvent event) {
     ControllerTopicState topic = context.topics.get(name);
-    return process(
-        output -> {
-          if (topic != null) {
-            event.apply(topic, output);
-          }
-        });
+    return process(output -> {
+      if (topic != null) {
+        event.apply(topic, output);
+      }
+    });
   }
 
   private interface TopicEvent {

@@ -62,16 +62,15 @@ public final class ControllerToBrokerQueues {
         .forEach(topic -> queues.values().forEach(queue -> queue.removeTopic(topic)));
     output
         .leaderAndIsrUpdates()
-        .forEach(
-            (id, updates) -> {
-              ControllerToBrokerQueue queue = queues.get(id);
-              if (queue != null) {
-                updates.forEach(
-                    controllerStarting && newBrokers.contains(id)
-                        ? queue::addUnchangedState
-                        : queue::add);
-              }
-            });
+        .forEach((id, updates) -> {
+          ControllerToBrokerQueue queue = queues.get(id);
+          if (queue != null) {
+            updates.forEach(
+                controllerStarting && newBrokers.contains(id)
+                    ? queue::addUnchangedState
+                    : queue::add);
+          }
+        });
     for (StopReplica stop : output.stopReplicas()) {
       ControllerToBrokerQueue queue = queues.get(stop.brokerId());
       if (queue != null) {

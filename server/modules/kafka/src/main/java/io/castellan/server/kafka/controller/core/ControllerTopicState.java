@@ -62,11 +62,10 @@ final class ControllerTopicState {
   void addPartitions(TopicAssignment stored) {
     stored
         .partitions()
-        .forEach(
-            (partitionIndex, assignment) ->
-                partitions.computeIfAbsent(
-                    partitionIndex,
-                    n -> new ControllerPartitionState(new TopicPartition(name, n), assignment)));
+        .forEach((partitionIndex, assignment) ->
+            partitions.computeIfAbsent(
+                partitionIndex,
+                n -> new ControllerPartitionState(new TopicPartition(name, n), assignment)));
   }
 
   Uuid idOrZero() {

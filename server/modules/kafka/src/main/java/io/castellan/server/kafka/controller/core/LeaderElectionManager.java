@@ -106,15 +106,14 @@ public final class LeaderElectionManager {
       }
     }
     List<TopicPartition> imbalanced = new ArrayList<>();
-    notLedByPreferred.forEach(
-        (broker, partitions) -> {
-          int total = preferredCounts.getOrDefault(broker, 1);
-          if (partitions.size() * PERCENT > percentage * total) {
-            partitions.stream()
-                .filter(partition -> canLead(broker, partition))
-                .forEach(imbalanced::add);
-          }
-        });
+    notLedByPreferred.forEach((broker, partitions) -> {
+      int total = preferredCounts.getOrDefault(broker, 1);
+      if (partitions.size() * PERCENT > percentage * total) {
+        partitions.stream()
+            .filter(partition -> canLead(broker, partition))
+            .forEach(imbalanced::add);
+      }
+    });
     return imbalanced;
   }
 
@@ -134,9 +133,8 @@ public final class LeaderElectionManager {
   }
 
   List<TopicPartition> partitionsWithPendingWrite(int broker) {
-    return partitions(
-        partition ->
-            partition.pendingState != null && partition.assignment.replicas().contains(broker));
+    return partitions(partition ->
+        partition.pendingState != null && partition.assignment.replicas().contains(broker));
   }
 
   private List<TopicPartition> partitions(Predicate<ControllerPartitionState> filter) {

@@ -188,11 +188,10 @@ final class ReassignmentManager {
     List<Integer> replicas = partition.assignment.replicas();
     return !replicas.containsAll(state.isr())
         && state.isr().stream()
-            .noneMatch(
-                id ->
-                    replicas.contains(id)
-                        && context.isOnline(id, partition.topicPartition)
-                        && context.isNotShuttingDown(id));
+            .noneMatch(id ->
+                replicas.contains(id)
+                    && context.isOnline(id, partition.topicPartition)
+                    && context.isNotShuttingDown(id));
   }
 
   /**

@@ -48,24 +48,22 @@ public record StalledControllerOperation(
         }
       }
     }
-    deletions.forEachBlockedReplica(
-        stop ->
-            found
-                .computeIfAbsent(
-                    new Cause(Kind.DELETION, Set.of(stop.brokerId())), any -> new ArrayList<>())
-                .add(stop.topicPartition()));
+    deletions.forEachBlockedReplica(stop ->
+        found
+            .computeIfAbsent(
+                new Cause(Kind.DELETION, Set.of(stop.brokerId())), any -> new ArrayList<>())
+            .add(stop.topicPartition()));
     return of(found);
   }
 
   /** Returns one operation for each cause, in a stable order. */
   public static List<StalledControllerOperation> of(Map<Cause, List<TopicPartition>> found) {
     return found.entrySet().stream()
-        .map(
-            entry ->
-                new StalledControllerOperation(
-                    entry.getKey().kind,
-                    entry.getKey().brokers,
-                    entry.getValue().stream().sorted().toList()))
+        .map(entry ->
+            new StalledControllerOperation(
+                entry.getKey().kind,
+                entry.getKey().brokers,
+                entry.getValue().stream().sorted().toList()))
         .sorted(
             Comparator.comparing(StalledControllerOperation::kind)
                 .thenComparing(stall -> stall.partitions.get(0))

@@ -110,16 +110,15 @@ final class TopicDeletionManager {
     if (brokerIds.isEmpty()) {
       return;
     }
-    pendingReplicaDeletions.forEach(
-        (name, stops) -> {
-          ControllerTopicState topic = context.topics.get(name);
-          if (topic != null) {
-            output.removeTopic(topic.image(context));
-          }
-          stops.stream()
-              .filter(stop -> brokerIds.contains(stop.brokerId()))
-              .forEach(output::addStopReplica);
-        });
+    pendingReplicaDeletions.forEach((name, stops) -> {
+      ControllerTopicState topic = context.topics.get(name);
+      if (topic != null) {
+        output.removeTopic(topic.image(context));
+      }
+      stops.stream()
+          .filter(stop -> brokerIds.contains(stop.brokerId()))
+          .forEach(output::addStopReplica);
+    });
   }
 
   /** Returns whether the topic's deletion is waiting for an offline broker or log directory. */

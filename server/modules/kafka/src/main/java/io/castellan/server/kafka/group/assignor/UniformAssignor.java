@@ -130,12 +130,9 @@ public final class UniformAssignor implements ServerSideAssignor {
     String rack = memberLoad.member().rack();
     return memberLoad.assigned().stream()
         .sorted(
-            Comparator.comparing(
-                    (TopicIdPartition partition) ->
-                        rack != null
-                            && topics
-                                .racks(partition.topicId(), partition.partition())
-                                .contains(rack))
+            Comparator.comparing((TopicIdPartition partition) ->
+                    rack != null
+                        && topics.racks(partition.topicId(), partition.partition()).contains(rack))
                 .thenComparing(Comparator.reverseOrder()))
         .toList();
   }

@@ -71,9 +71,8 @@ final class ClassicGroupMembers {
     member.protocols.stream()
         .map(JoinGroupProtocol::name)
         .distinct()
-        .forEach(
-            name ->
-                protocolCounts.merge(name, delta, (count, change) -> nullIfZero(count + change)));
+        .forEach(name ->
+            protocolCounts.merge(name, delta, (count, change) -> nullIfZero(count + change)));
   }
 
   private static @Nullable Integer nullIfZero(int count) {
@@ -215,10 +214,9 @@ final class ClassicGroupMembers {
   /** Returns the member list for the leader's JoinGroup response. */
   List<ClassicJoinGroupResult.JoinedMember> toJoinedMembers(@Nullable String protocolName) {
     return byId.values().stream()
-        .map(
-            member ->
-                new ClassicJoinGroupResult.JoinedMember(
-                    member.id, member.instanceId, member.metadata(protocolName)))
+        .map(member ->
+            new ClassicJoinGroupResult.JoinedMember(
+                member.id, member.instanceId, member.metadata(protocolName)))
         .toList();
   }
 
@@ -231,17 +229,16 @@ final class ClassicGroupMembers {
   List<PersistedClassicGroup.StoredMember> toStoredMembers(
       @Nullable String protocolName, Map<String, Bytes> assignments) {
     return byId.values().stream()
-        .map(
-            member ->
-                new PersistedClassicGroup.StoredMember(
-                    member.id,
-                    member.instanceId,
-                    member.clientId,
-                    member.clientHost,
-                    member.rebalanceTimeoutMs,
-                    member.sessionTimeoutMs,
-                    member.metadata(protocolName),
-                    assignments.getOrDefault(member.id, member.assignment)))
+        .map(member ->
+            new PersistedClassicGroup.StoredMember(
+                member.id,
+                member.instanceId,
+                member.clientId,
+                member.clientHost,
+                member.rebalanceTimeoutMs,
+                member.sessionTimeoutMs,
+                member.metadata(protocolName),
+                assignments.getOrDefault(member.id, member.assignment)))
         .toList();
   }
 

@@ -22,17 +22,16 @@ public final class ClassicGroupRecordSerde {
   static CoordinatorRecord groupRecord(PersistedClassicGroup group) {
     List<GroupMetadataRecord.Value.Member> members =
         group.members().stream()
-            .map(
-                member ->
-                    new GroupMetadataRecord.Value.Member(
-                        member.memberId(),
-                        member.instanceId(),
-                        member.clientId(),
-                        member.clientHost(),
-                        member.rebalanceTimeoutMs(),
-                        member.sessionTimeoutMs(),
-                        member.subscription(),
-                        member.assignment()))
+            .map(member ->
+                new GroupMetadataRecord.Value.Member(
+                    member.memberId(),
+                    member.instanceId(),
+                    member.clientId(),
+                    member.clientHost(),
+                    member.rebalanceTimeoutMs(),
+                    member.sessionTimeoutMs(),
+                    member.subscription(),
+                    member.assignment()))
             .toList();
     return GroupRecordSerde.record(
         KEY_VERSION,
@@ -57,19 +56,18 @@ public final class ClassicGroupRecordSerde {
     GroupMetadataRecord.Value group = GroupRecordSerde.read(GroupMetadataRecord.Value.class, value);
     List<PersistedClassicGroup.StoredMember> members =
         group.members().stream()
-            .map(
-                member ->
-                    new PersistedClassicGroup.StoredMember(
-                        member.memberId(),
-                        member.groupInstanceId(),
-                        member.clientId(),
-                        member.clientHost(),
-                        member.rebalanceTimeout() < 0
-                            ? member.sessionTimeout()
-                            : member.rebalanceTimeout(),
-                        member.sessionTimeout(),
-                        member.subscription(),
-                        member.assignment()))
+            .map(member ->
+                new PersistedClassicGroup.StoredMember(
+                    member.memberId(),
+                    member.groupInstanceId(),
+                    member.clientId(),
+                    member.clientHost(),
+                    member.rebalanceTimeout() < 0
+                        ? member.sessionTimeout()
+                        : member.rebalanceTimeout(),
+                    member.sessionTimeout(),
+                    member.subscription(),
+                    member.assignment()))
             .toList();
     return new PersistedClassicGroup(
         groupId,

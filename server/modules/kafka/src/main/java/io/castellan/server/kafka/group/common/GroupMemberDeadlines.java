@@ -50,14 +50,13 @@ final class GroupMemberDeadlines {
     }
     List<String> expired = new ArrayList<>();
     wakeAtMs = Long.MAX_VALUE;
-    byMember.forEach(
-        (memberId, deadlineMs) -> {
-          if (deadlineMs <= nowMs) {
-            expired.add(memberId);
-          } else {
-            wakeAtMs = Math.min(wakeAtMs, deadlineMs);
-          }
-        });
+    byMember.forEach((memberId, deadlineMs) -> {
+      if (deadlineMs <= nowMs) {
+        expired.add(memberId);
+      } else {
+        wakeAtMs = Math.min(wakeAtMs, deadlineMs);
+      }
+    });
     expired.forEach(byMember::remove);
     expired.sort(null);
     return expired;

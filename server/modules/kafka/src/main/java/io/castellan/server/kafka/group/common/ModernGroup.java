@@ -472,9 +472,8 @@ public abstract class ModernGroup<M, E> implements Group {
     boolean reconciled =
         members.rows().keySet().stream()
             .map(this::current)
-            .allMatch(
-                current ->
-                    current.state() == MemberState.STABLE && current.epoch() == assignmentEpoch());
+            .allMatch(current ->
+                current.state() == MemberState.STABLE && current.epoch() == assignmentEpoch());
     return reconciled ? "Stable" : "Reconciling";
   }
 

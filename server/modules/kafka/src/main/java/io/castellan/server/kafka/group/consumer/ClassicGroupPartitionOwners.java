@@ -36,9 +36,8 @@ final class ClassicGroupPartitionOwners {
   /** Returns the owned partitions by member id, omitting members that own none. */
   Map<String, Set<TopicIdPartition>> byMember() {
     Map<String, Set<TopicIdPartition>> byMember = new HashMap<>();
-    owners.forEach(
-        (partition, owner) ->
-            byMember.computeIfAbsent(owner.memberId, member -> new HashSet<>()).add(partition));
+    owners.forEach((partition, owner) ->
+        byMember.computeIfAbsent(owner.memberId, member -> new HashSet<>()).add(partition));
     return byMember;
   }
 }

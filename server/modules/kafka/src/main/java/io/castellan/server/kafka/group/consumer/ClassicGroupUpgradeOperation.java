@@ -106,16 +106,15 @@ record ClassicGroupUpgradeOperation(
   public void apply(long nowMs) {
     group.groupEpoch.put(new GroupEpoch(epoch, 0));
     Map<String, Set<TopicIdPartition>> owned = owners.byMember();
-    members.forEach(
-        (memberId, member) -> {
-          Set<TopicIdPartition> assignment = owned.getOrDefault(memberId, Set.of());
-          group.members.put(memberId, member);
-          group.renewSession(memberId, nowMs);
-          group.targetAssignments.put(memberId, assignment);
-          group.currentAssignments.put(
-              memberId,
-              MemberAssignment.stable(epoch, epoch, MemberAssignment.withEpoch(assignment, epoch)));
-        });
+    members.forEach((memberId, member) -> {
+      Set<TopicIdPartition> assignment = owned.getOrDefault(memberId, Set.of());
+      group.members.put(memberId, member);
+      group.renewSession(memberId, nowMs);
+      group.targetAssignments.put(memberId, assignment);
+      group.currentAssignments.put(
+          memberId,
+          MemberAssignment.stable(epoch, epoch, MemberAssignment.withEpoch(assignment, epoch)));
+    });
     group.targetEpoch.put(new TargetAssignmentEpoch(epoch, nowMs));
   }
 

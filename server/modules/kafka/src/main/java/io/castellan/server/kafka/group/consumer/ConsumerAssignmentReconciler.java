@@ -56,9 +56,8 @@ record ConsumerAssignmentReconciler(
     Map<TopicIdPartition, Integer> toRevoke = new HashMap<>();
     current
         .assigned()
-        .forEach(
-            (partition, assignmentEpoch) ->
-                (target.contains(partition) ? assigned : toRevoke).put(partition, assignmentEpoch));
+        .forEach((partition, assignmentEpoch) ->
+            (target.contains(partition) ? assigned : toRevoke).put(partition, assignmentEpoch));
     if (MemberAssignment.ownsAny(owned, toRevoke)) {
       return current.revoking(epochWhileRevoking, assigned, toRevoke);
     }

@@ -116,20 +116,19 @@ final class ConsumerTargetAssigner {
     group
         .members
         .rows()
-        .forEach(
-            (memberId, member) -> {
-              Set<Uuid> subscribed =
-                  topicsBySubscription.computeIfAbsent(
-                      subscriptionKey(member), same -> topicsOf(member, image));
-              topics.addAll(subscribed);
-              subscribers.add(
-                  new AssignorMemberSpec(
-                      memberId,
-                      member.instanceId(),
-                      member.rack(),
-                      subscribed,
-                      group.target(memberId)));
-            });
+        .forEach((memberId, member) -> {
+          Set<Uuid> subscribed =
+              topicsBySubscription.computeIfAbsent(
+                  subscriptionKey(member), same -> topicsOf(member, image));
+          topics.addAll(subscribed);
+          subscribers.add(
+              new AssignorMemberSpec(
+                  memberId,
+                  member.instanceId(),
+                  member.rack(),
+                  subscribed,
+                  group.target(memberId)));
+        });
     if (!admitsAssignment(topics, image)) {
       nextAssignmentMs = nowMs + MAX_DEFAULT_INTERVAL_MS;
       return;

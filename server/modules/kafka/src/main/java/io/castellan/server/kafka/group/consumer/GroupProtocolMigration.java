@@ -103,24 +103,23 @@ record GroupProtocolMigration(ConsumerGroup group) {
       return null;
     }
     List<PersistedClassicGroup.StoredMember> stored = new ArrayList<>();
-    members.forEach(
-        (memberId, member) -> {
-          ConsumerGroupMember.ClassicMetadata classic = member.classic();
-          Bytes subscription = classic == null ? null : metadata(classic, protocolName);
-          if (classic != null && subscription != null) {
-            stored.add(
-                new PersistedClassicGroup.StoredMember(
-                    memberId,
-                    member.instanceId(),
-                    member.clientId(),
-                    member.clientHost(),
-                    member.rebalanceTimeoutMs(),
-                    classic.sessionTimeoutMs(),
-                    subscription,
-                    ConsumerProtocolSerde.assignment(
-                        group.current(memberId).assigned().keySet(), subscription, group.image())));
-          }
-        });
+    members.forEach((memberId, member) -> {
+      ConsumerGroupMember.ClassicMetadata classic = member.classic();
+      Bytes subscription = classic == null ? null : metadata(classic, protocolName);
+      if (classic != null && subscription != null) {
+        stored.add(
+            new PersistedClassicGroup.StoredMember(
+                memberId,
+                member.instanceId(),
+                member.clientId(),
+                member.clientHost(),
+                member.rebalanceTimeoutMs(),
+                classic.sessionTimeoutMs(),
+                subscription,
+                ConsumerProtocolSerde.assignment(
+                    group.current(memberId).assigned().keySet(), subscription, group.image())));
+      }
+    });
     return new PersistedClassicGroup(
         group.id(),
         group.protocolType(),
@@ -137,10 +136,8 @@ record GroupProtocolMigration(ConsumerGroup group) {
         first == null ? List.<JoinGroupProtocol>of() : first.protocols()) {
       boolean common =
           members.values().stream()
-              .allMatch(
-                  member ->
-                      member.classic() != null
-                          && metadata(member.classic(), candidate.name()) != null);
+              .allMatch(member ->
+                  member.classic() != null && metadata(member.classic(), candidate.name()) != null);
       if (common) {
         return candidate.name();
       }

@@ -136,14 +136,13 @@ final class RegexSubscriptionRefresher {
   private Set<String> withoutBackedOff(Set<String> all, long nowMs) {
     backoffs.keySet().retainAll(all);
     Set<String> remaining = new LinkedHashSet<>(all);
-    backoffs.forEach(
-        (regex, backoff) -> {
-          if (nowMs < backoff.untilMs) {
-            remaining.remove(regex);
-          } else {
-            unresolved.add(regex);
-          }
-        });
+    backoffs.forEach((regex, backoff) -> {
+      if (nowMs < backoff.untilMs) {
+        remaining.remove(regex);
+      } else {
+        unresolved.add(regex);
+      }
+    });
     return remaining;
   }
 
@@ -190,19 +189,18 @@ final class RegexSubscriptionRefresher {
       public void apply(long nowMs) {
         resolving = false;
         onResolved(topicsByRegex.keySet(), nowMs);
-        topicsByRegex.forEach(
-            (regex, topics) -> {
-              ResolvedRegularExpression before = group.resolvedRegexes.get(regex);
-              boolean changed = before == null || !before.topics().equals(topics);
-              if (changed
-                  && group.index.regexes().contains(regex)
-                  && group.shardHandle.admitsMembers(HeapSize.of(topics) - HeapSize.of(before))) {
-                group.resolvedRegexes.put(regex, new ResolvedRegularExpression(topics, nowMs));
-                if (before != null || !topics.isEmpty()) {
-                  group.targetAssigner.onChange();
-                }
-              }
-            });
+        topicsByRegex.forEach((regex, topics) -> {
+          ResolvedRegularExpression before = group.resolvedRegexes.get(regex);
+          boolean changed = before == null || !before.topics().equals(topics);
+          if (changed
+              && group.index.regexes().contains(regex)
+              && group.shardHandle.admitsMembers(HeapSize.of(topics) - HeapSize.of(before))) {
+            group.resolvedRegexes.put(regex, new ResolvedRegularExpression(topics, nowMs));
+            if (before != null || !topics.isEmpty()) {
+              group.targetAssigner.onChange();
+            }
+          }
+        });
       }
 
       @Override

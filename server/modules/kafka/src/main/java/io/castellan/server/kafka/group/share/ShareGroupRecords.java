@@ -115,12 +115,11 @@ final class ShareGroupRecords {
   private static List<ShareGroupRecord.NamedPartitions> toNamedPartitions(
       Map<Uuid, ShareStatePartitionMetadata.TopicPartitions> topics) {
     return topics.entrySet().stream()
-        .map(
-            topic ->
-                new ShareGroupRecord.NamedPartitions(
-                    topic.getKey(),
-                    topic.getValue().name(),
-                    List.copyOf(topic.getValue().partitions())))
+        .map(topic ->
+            new ShareGroupRecord.NamedPartitions(
+                topic.getKey(),
+                topic.getValue().name(),
+                List.copyOf(topic.getValue().partitions())))
         .toList();
   }
 

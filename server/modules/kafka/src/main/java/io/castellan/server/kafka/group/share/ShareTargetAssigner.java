@@ -118,22 +118,21 @@ final class ShareTargetAssigner {
     group
         .members
         .rows()
-        .forEach(
-            (memberId, member) -> {
-              Set<Uuid> topics = new HashSet<>();
-              for (String name : member.topics()) {
-                TopicImage topic = image.topic(name);
-                ShareStatePartitionMetadata.TopicPartitions initialized =
-                    topic == null ? null : stateMetadata.initialized().get(topic.id());
-                if (topic != null && initialized != null) {
-                  topics.add(topic.id());
-                  initialized
-                      .partitions()
-                      .forEach(number -> partitions.add(new TopicIdPartition(topic.id(), number)));
-                }
-              }
-              subscriptions.put(memberId, topics);
-            });
+        .forEach((memberId, member) -> {
+          Set<Uuid> topics = new HashSet<>();
+          for (String name : member.topics()) {
+            TopicImage topic = image.topic(name);
+            ShareStatePartitionMetadata.TopicPartitions initialized =
+                topic == null ? null : stateMetadata.initialized().get(topic.id());
+            if (topic != null && initialized != null) {
+              topics.add(topic.id());
+              initialized
+                  .partitions()
+                  .forEach(number -> partitions.add(new TopicIdPartition(topic.id(), number)));
+            }
+          }
+          subscriptions.put(memberId, topics);
+        });
     group.setTargetAssignment(
         SimpleShareAssignor.computeAssignment(
             subscriptions, group.targetAssignments.rows(), partitions),

@@ -52,12 +52,11 @@ final class SimpleShareAssignor {
       List<TopicIdPartition> topicPartitions,
       Map<String, Set<TopicIdPartition>> previous) {
     List<String> members = new ArrayList<>();
-    subscriptions.forEach(
-        (memberId, topics) -> {
-          if (topics.contains(topic)) {
-            members.add(memberId);
-          }
-        });
+    subscriptions.forEach((memberId, topics) -> {
+      if (topics.contains(topic)) {
+        members.add(memberId);
+      }
+    });
     if (members.isEmpty()) {
       return;
     }
@@ -106,24 +105,23 @@ final class SimpleShareAssignor {
    * picks the one shared by the fewest members.
    */
   private void assignIdleMembers(Map<Uuid, List<TopicIdPartition>> topics) {
-    assignments.forEach(
-        (memberId, assignment) -> {
-          if (!assignment.isEmpty()) {
-            return;
+    assignments.forEach((memberId, assignment) -> {
+      if (!assignment.isEmpty()) {
+        return;
+      }
+      TopicIdPartition leastShared = null;
+      for (Uuid topic : new TreeSet<>(subscriptions.getOrDefault(memberId, Set.of()))) {
+        for (TopicIdPartition partition : topics.getOrDefault(topic, List.of())) {
+          if (leastShared == null
+              || memberCounts.getOrDefault(partition, 0)
+                  < memberCounts.getOrDefault(leastShared, 0)) {
+            leastShared = partition;
           }
-          TopicIdPartition leastShared = null;
-          for (Uuid topic : new TreeSet<>(subscriptions.getOrDefault(memberId, Set.of()))) {
-            for (TopicIdPartition partition : topics.getOrDefault(topic, List.of())) {
-              if (leastShared == null
-                  || memberCounts.getOrDefault(partition, 0)
-                      < memberCounts.getOrDefault(leastShared, 0)) {
-                leastShared = partition;
-              }
-            }
-          }
-          if (leastShared != null) {
-            addPartition(memberId, leastShared);
-          }
-        });
+        }
+      }
+      if (leastShared != null) {
+        addPartition(memberId, leastShared);
+      }
+    });
   }
 }

@@ -55,11 +55,10 @@ public record AssignedTask(String subtopology, int partition, StreamsTaskRole ro
     tasks.stream()
         .filter(task -> task.role == role)
         .sorted()
-        .forEach(
-            task ->
-                partitions
-                    .computeIfAbsent(task.subtopology, id -> new ArrayList<>())
-                    .add(task.partition));
+        .forEach(task ->
+            partitions
+                .computeIfAbsent(task.subtopology, id -> new ArrayList<>())
+                .add(task.partition));
     return partitions.entrySet().stream()
         .map(ids -> entry.apply(ids.getKey(), ids.getValue()))
         .toList();

@@ -73,19 +73,17 @@ final class StickyTaskAssignor {
       Member member = loads.member(spec.memberId());
       Map<TaskId, Long> progress = new HashMap<>(spec.offsets());
       spec.previousTarget()
-          .forEach(
-              (task, role) -> {
-                if (role == StreamsTaskRole.ACTIVE) {
-                  owners.put(task, member);
-                }
-                progress.put(
-                    task, role == StreamsTaskRole.STANDBY ? LocalState.STANDBY : LocalState.ACTIVE);
-              });
-      progress.forEach(
-          (task, offset) ->
-              localStates
-                  .computeIfAbsent(task, id -> new ArrayList<>())
-                  .add(new LocalState(member, offset)));
+          .forEach((task, role) -> {
+            if (role == StreamsTaskRole.ACTIVE) {
+              owners.put(task, member);
+            }
+            progress.put(
+                task, role == StreamsTaskRole.STANDBY ? LocalState.STANDBY : LocalState.ACTIVE);
+          });
+      progress.forEach((task, offset) ->
+          localStates
+              .computeIfAbsent(task, id -> new ArrayList<>())
+              .add(new LocalState(member, offset)));
     }
     Comparator<LocalState> furthestFirst =
         Comparator.comparingLong(LocalState::progress).reversed();
@@ -218,12 +216,11 @@ final class StickyTaskAssignor {
           standbysPerTask
               - addStandbysOnMembersWithState(task, standbysPerTask, LocalState.STANDBY));
     }
-    missing.forEach(
-        (task, count) -> {
-          for (int i = addStandbysOnMembersWithState(task, count, Long.MIN_VALUE); i < count; i++) {
-            addStandby(task, loads.leastLoadedWithout(task));
-          }
-        });
+    missing.forEach((task, count) -> {
+      for (int i = addStandbysOnMembersWithState(task, count, Long.MIN_VALUE); i < count; i++) {
+        addStandby(task, loads.leastLoadedWithout(task));
+      }
+    });
   }
 
   /**

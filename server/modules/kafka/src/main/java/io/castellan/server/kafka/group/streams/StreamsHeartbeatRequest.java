@@ -87,24 +87,22 @@ public record StreamsHeartbeatRequest(
         subtopology.repartitionSinkTopics(),
         topics(subtopology.repartitionSourceTopics()),
         subtopology.copartitionGroups().stream()
-            .map(
-                group ->
-                    new CopartitionGroup(
-                        group.sourceTopics(),
-                        group.sourceTopicRegex(),
-                        group.repartitionSourceTopics()))
+            .map(group ->
+                new CopartitionGroup(
+                    group.sourceTopics(),
+                    group.sourceTopicRegex(),
+                    group.repartitionSourceTopics()))
             .toList());
   }
 
   private static List<TopicInfo> topics(List<Request.TopicInfo> topics) {
     return topics.stream()
-        .map(
-            topic ->
-                new TopicInfo(
-                    topic.name(),
-                    topic.partitions(),
-                    topic.replicationFactor(),
-                    keyValues(topic.topicConfigs())))
+        .map(topic ->
+            new TopicInfo(
+                topic.name(),
+                topic.partitions(),
+                topic.replicationFactor(),
+                keyValues(topic.topicConfigs())))
         .toList();
   }
 

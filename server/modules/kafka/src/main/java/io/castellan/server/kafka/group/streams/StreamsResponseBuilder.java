@@ -83,18 +83,17 @@ record StreamsResponseBuilder(
     members.remove(request.memberId());
     members.put(request.memberId(), member);
     List<Response.EndpointToPartitions> all = new ArrayList<>();
-    members.forEach(
-        (memberId, metadata) -> {
-          Endpoint endpoint = metadata.userEndpoint();
-          if (endpoint != null) {
-            Set<AssignedTask> tasks = new TreeSet<>(group.current(memberId).assigned().keySet());
-            all.add(
-                new Response.EndpointToPartitions(
-                    new Response.Endpoint(endpoint.host(), endpoint.port()),
-                    partitions(topology, tasks, true),
-                    partitions(topology, tasks, false)));
-          }
-        });
+    members.forEach((memberId, metadata) -> {
+      Endpoint endpoint = metadata.userEndpoint();
+      if (endpoint != null) {
+        Set<AssignedTask> tasks = new TreeSet<>(group.current(memberId).assigned().keySet());
+        all.add(
+            new Response.EndpointToPartitions(
+                new Response.Endpoint(endpoint.host(), endpoint.port()),
+                partitions(topology, tasks, true),
+                partitions(topology, tasks, false)));
+      }
+    });
     return all;
   }
 

@@ -153,15 +153,14 @@ final class StreamsTargetAssigner {
     group
         .members
         .rows()
-        .forEach(
-            (memberId, member) ->
-                members.add(
-                    new StickyTaskAssignor.MemberSpec(
-                        memberId,
-                        member.processId(),
-                        AssignedTask.roles(group.target(memberId)),
-                        group.transientState.offsetsOf(memberId),
-                        tagValues(tags, member.clientTags()))));
+        .forEach((memberId, member) ->
+            members.add(
+                new StickyTaskAssignor.MemberSpec(
+                    memberId,
+                    member.processId(),
+                    AssignedTask.roles(group.target(memberId)),
+                    group.transientState.offsetsOf(memberId),
+                    tagValues(tags, member.clientTags()))));
     Map<String, Set<AssignedTask>> targets = new HashMap<>();
     StickyTaskAssignor.assign(
             members,

@@ -58,32 +58,29 @@ public final class AlterPartitionReassignmentsHandler
             ReassignableTopic::partitions,
             ReassignablePartition::partitionIndex,
             ReassignableTopic::new);
-    access.withController(
-        controller -> {
-          if (controller == null) {
-            responder.send(notController());
-            return;
-          }
-          List<TopicPartition> started = new ArrayList<>();
-          List<ReassignableTopicResponse> topics =
-              merged.stream()
-                  .map(topic -> reassignTopic(controller, context, request, topic, started))
-                  .toList();
-          controller.whenWritesComplete(
-              started,
-              () ->
-                  responder.send(
-                      controller.isActive()
-                          ? new AlterPartitionReassignments.Response(
-                              0,
-                              request.allowReplicationFactorChange(),
-                              ErrorCode.NONE.code(),
-                              null,
-                              topics.stream()
-                                  .map(topic -> withWriteErrors(controller, topic))
-                                  .toList())
-                          : notController()));
-        });
+    access.withController(controller -> {
+      if (controller == null) {
+        responder.send(notController());
+        return;
+      }
+      List<TopicPartition> started = new ArrayList<>();
+      List<ReassignableTopicResponse> topics =
+          merged.stream()
+              .map(topic -> reassignTopic(controller, context, request, topic, started))
+              .toList();
+      controller.whenWritesComplete(
+          started,
+          () ->
+              responder.send(
+                  controller.isActive()
+                      ? new AlterPartitionReassignments.Response(
+                          0,
+                          request.allowReplicationFactorChange(),
+                          ErrorCode.NONE.code(),
+                          null,
+                          topics.stream().map(topic -> withWriteErrors(controller, topic)).toList())
+                      : notController()));
+    });
   }
 
   private static AlterPartitionReassignments.Response notController() {
@@ -134,14 +131,13 @@ public final class AlterPartitionReassignmentsHandler
     return new ReassignableTopicResponse(
         topic.name(),
         topic.partitions().stream()
-            .map(
-                partition ->
-                    partition.errorCode() == ErrorCode.NONE.code()
-                        ? response(
-                            partition.partitionIndex(),
-                            controller.reassignmentFailure(
-                                new TopicPartition(topic.name(), partition.partitionIndex())))
-                        : partition)
+            .map(partition ->
+                partition.errorCode() == ErrorCode.NONE.code()
+                    ? response(
+                        partition.partitionIndex(),
+                        controller.reassignmentFailure(
+                            new TopicPartition(topic.name(), partition.partitionIndex())))
+                    : partition)
             .toList());
   }
 

@@ -63,18 +63,16 @@ public final class AlterReplicaLogDirsHandler
     boolean fits = KafkaResourceLimits.get().checkChanges(targets.size()) == null;
     ErrorCode refusal =
         allowed ? ErrorCode.POLICY_VIOLATION : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-    targets.forEach(
-        (partition, path) -> {
-          ErrorCode error =
-              allowed && fits ? move(partition.topic(), partition.partition(), path) : refusal;
-          topics
-              .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
-              .add(new AlterReplicaLogDirPartitionResult(partition.partition(), error.code()));
-        });
+    targets.forEach((partition, path) -> {
+      ErrorCode error =
+          allowed && fits ? move(partition.topic(), partition.partition(), path) : refusal;
+      topics
+          .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
+          .add(new AlterReplicaLogDirPartitionResult(partition.partition(), error.code()));
+    });
     List<AlterReplicaLogDirTopicResult> results = new ArrayList<>();
-    topics.forEach(
-        (name, partitionResults) ->
-            results.add(new AlterReplicaLogDirTopicResult(name, partitionResults)));
+    topics.forEach((name, partitionResults) ->
+        results.add(new AlterReplicaLogDirTopicResult(name, partitionResults)));
     responder.send(new AlterReplicaLogDirs.Response(0, results));
   }
 

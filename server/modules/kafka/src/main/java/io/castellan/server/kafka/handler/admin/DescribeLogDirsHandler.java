@@ -100,11 +100,10 @@ public final class DescribeLogDirsHandler
     Map<String, Set<Integer>> requested = new TreeMap<>();
     request
         .topics()
-        .forEach(
-            topic ->
-                requested
-                    .computeIfAbsent(topic.topic(), name -> new HashSet<>())
-                    .addAll(topic.partitions()));
+        .forEach(topic ->
+            requested
+                .computeIfAbsent(topic.topic(), name -> new HashSet<>())
+                .addAll(topic.partitions()));
     return requested;
   }
 
@@ -114,9 +113,8 @@ public final class DescribeLogDirsHandler
         .all()
         .filter(partition -> partition.logDirectory().equals(directory))
         .filter(partition -> isRequested(partition.topicPartition(), requested))
-        .forEach(
-            partition ->
-                add(topics, partition.topicPartition(), partition.view().sizeInBytes(), 0, false));
+        .forEach(partition ->
+            add(topics, partition.topicPartition(), partition.view().sizeInBytes(), 0, false));
     for (LogDirMove move : mover.moves()) {
       PartitionHandle partition = registry.find(move.topicPartition());
       LogView futureLog = move.view();

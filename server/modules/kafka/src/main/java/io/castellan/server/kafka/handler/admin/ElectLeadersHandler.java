@@ -55,26 +55,25 @@ public final class ElectLeadersHandler
     }
     ElectionType type = TYPES[request.electionType()];
     List<TopicPartition> requested = requestedPartitions(request);
-    access.withController(
-        controller -> {
-          if (controller == null) {
-            responder.send(refusal(context, request, ErrorCode.NOT_CONTROLLER));
-          } else {
-            controller.electLeaders(
-                type,
-                requested,
-                outcomes -> {
-                  if (requested == null) {
-                    outcomes.values().removeIf(error -> error == ErrorCode.ELECTION_NOT_NEEDED);
-                  }
-                  responder.send(
-                      response(
-                          ErrorCode.NONE,
-                          outcomes,
-                          (partition, error) -> message(type, partition, error)));
-                });
-          }
-        });
+    access.withController(controller -> {
+      if (controller == null) {
+        responder.send(refusal(context, request, ErrorCode.NOT_CONTROLLER));
+      } else {
+        controller.electLeaders(
+            type,
+            requested,
+            outcomes -> {
+              if (requested == null) {
+                outcomes.values().removeIf(error -> error == ErrorCode.ELECTION_NOT_NEEDED);
+              }
+              responder.send(
+                  response(
+                      ErrorCode.NONE,
+                      outcomes,
+                      (partition, error) -> message(type, partition, error)));
+            });
+      }
+    });
   }
 
   private static @Nullable List<TopicPartition> requestedPartitions(ElectLeaders.Request request) {
@@ -82,10 +81,9 @@ public final class ElectLeadersHandler
     return topics == null
         ? null
         : topics.stream()
-            .flatMap(
-                topic ->
-                    topic.partitions().stream()
-                        .map(partition -> new TopicPartition(topic.topic(), partition)))
+            .flatMap(topic ->
+                topic.partitions().stream()
+                    .map(partition -> new TopicPartition(topic.topic(), partition)))
             .distinct()
             .toList();
   }
@@ -121,13 +119,12 @@ public final class ElectLeadersHandler
       Map<TopicPartition, ErrorCode> outcomes,
       BiFunction<TopicPartition, ErrorCode, @Nullable String> messages) {
     Map<String, List<PartitionResult>> topics = new LinkedHashMap<>();
-    outcomes.forEach(
-        (partition, error) ->
-            topics
-                .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
-                .add(
-                    new PartitionResult(
-                        partition.partition(), error.code(), messages.apply(partition, error))));
+    outcomes.forEach((partition, error) ->
+        topics
+            .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
+            .add(
+                new PartitionResult(
+                    partition.partition(), error.code(), messages.apply(partition, error))));
     return new ElectLeaders.Response(
         0,
         overall.code(),

@@ -39,18 +39,17 @@ public final class ListPartitionReassignmentsHandler
           errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
       return;
     }
-    access.withController(
-        controller ->
-            responder.send(
-                controller == null
-                    ? errorResponse(
-                        ErrorCode.NOT_CONTROLLER,
-                        "This is not the correct controller for this cluster.")
-                    : new ListPartitionReassignments.Response(
-                        0,
-                        ErrorCode.NONE.code(),
-                        null,
-                        toOngoingReassignments(request, controller.reassignments()))));
+    access.withController(controller ->
+        responder.send(
+            controller == null
+                ? errorResponse(
+                    ErrorCode.NOT_CONTROLLER,
+                    "This is not the correct controller for this cluster.")
+                : new ListPartitionReassignments.Response(
+                    0,
+                    ErrorCode.NONE.code(),
+                    null,
+                    toOngoingReassignments(request, controller.reassignments()))));
   }
 
   private static ListPartitionReassignments.Response errorResponse(
@@ -63,19 +62,18 @@ public final class ListPartitionReassignmentsHandler
       Map<TopicPartition, ReplicaAssignment> reassignments) {
     Map<String, List<OngoingPartitionReassignment>> topics = new TreeMap<>();
     Set<TopicPartition> requested = requestedPartitions(request);
-    reassignments.forEach(
-        (partition, assignment) -> {
-          if (requested == null || requested.contains(partition)) {
-            topics
-                .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
-                .add(
-                    new OngoingPartitionReassignment(
-                        partition.partition(),
-                        assignment.replicas(),
-                        assignment.adding(),
-                        assignment.removing()));
-          }
-        });
+    reassignments.forEach((partition, assignment) -> {
+      if (requested == null || requested.contains(partition)) {
+        topics
+            .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
+            .add(
+                new OngoingPartitionReassignment(
+                    partition.partition(),
+                    assignment.replicas(),
+                    assignment.adding(),
+                    assignment.removing()));
+      }
+    });
     return topics.entrySet().stream()
         .map(topic -> new OngoingTopicReassignment(topic.getKey(), topic.getValue()))
         .toList();
@@ -89,11 +87,10 @@ public final class ListPartitionReassignmentsHandler
       return null;
     }
     Set<TopicPartition> requested = new HashSet<>();
-    topics.forEach(
-        topic ->
-            topic
-                .partitionIndexes()
-                .forEach(index -> requested.add(new TopicPartition(topic.name(), index))));
+    topics.forEach(topic ->
+        topic
+            .partitionIndexes()
+            .forEach(index -> requested.add(new TopicPartition(topic.name(), index))));
     return requested;
   }
 }

@@ -57,15 +57,13 @@ public final class UpdateFeaturesHandler
               new KafkaAdminApiError(
                   ErrorCode.INVALID_REQUEST, "Feature versioning system is disabled.")));
     } else {
-      featureStore.readSupportedFeatures(
-          brokers -> {
-            if (brokers == null) {
-              responder.send(
-                  errorResponse(new KafkaAdminApiError(ErrorCode.REQUEST_TIMED_OUT, null)));
-            } else {
-              update(request, context.version(), brokers, responder);
-            }
-          });
+      featureStore.readSupportedFeatures(brokers -> {
+        if (brokers == null) {
+          responder.send(errorResponse(new KafkaAdminApiError(ErrorCode.REQUEST_TIMED_OUT, null)));
+        } else {
+          update(request, context.version(), brokers, responder);
+        }
+      });
     }
   }
 

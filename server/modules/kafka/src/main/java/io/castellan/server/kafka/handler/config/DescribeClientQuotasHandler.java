@@ -58,14 +58,13 @@ public final class DescribeClientQuotasHandler
     quotaSnapshot
         .get()
         .all()
-        .forEach(
-            (entity, limits) -> {
-              if (filter.matches(entity)) {
-                List<ValueData> values = new ArrayList<>();
-                limits.forEach((key, limit) -> values.add(new ValueData(key.key(), limit)));
-                entries.add(new EntryData(parts(entity), values));
-              }
-            });
+        .forEach((entity, limits) -> {
+          if (filter.matches(entity)) {
+            List<ValueData> values = new ArrayList<>();
+            limits.forEach((key, limit) -> values.add(new ValueData(key.key(), limit)));
+            entries.add(new EntryData(parts(entity), values));
+          }
+        });
     responder.send(new DescribeClientQuotas.Response(0, ErrorCode.NONE.code(), null, entries));
   }
 

@@ -142,9 +142,8 @@ public final class EntityConfigUpdater {
     Set<String> names = new HashSet<>(before.keySet());
     names.addAll(after.keySet());
     return names.stream()
-        .allMatch(
-            name ->
-                Objects.equals(before.get(name), after.get(name))
-                    || Objects.equals(visible.get(name), after.get(name)));
+        .allMatch(name ->
+            Objects.equals(before.get(name), after.get(name))
+                || Objects.equals(visible.get(name), after.get(name)));
   }
 }

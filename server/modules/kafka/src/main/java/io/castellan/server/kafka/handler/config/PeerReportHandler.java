@@ -43,9 +43,8 @@ public record PeerReportHandler(
         CompletableFuture.allOf(entries.toArray(CompletableFuture<?>[]::new))
             .thenApply(done -> entries.stream().map(CompletableFuture::join).toList())
             .exceptionally(whileStopping -> List.of())
-            .thenApply(
-                found ->
-                    new Result(ErrorCode.NONE.code(), "", ConfigResourceTypes.BROKER, name, found))
+            .thenApply(found ->
+                new Result(ErrorCode.NONE.code(), "", ConfigResourceTypes.BROKER, name, found))
             .thenAccept(result -> responder.send(new DescribeConfigs.Response(0, List.of(result))));
   }
 
@@ -65,9 +64,8 @@ public record PeerReportHandler(
     byte source = (byte) ConfigSource.DEFAULT.code();
     return Objects.requireNonNull(sources.get(key))
         .get()
-        .thenApply(
-            reports ->
-                new ResourceResult(
-                    key, reports.text(), true, false, source, false, List.of(), (byte) 0, null));
+        .thenApply(reports ->
+            new ResourceResult(
+                key, reports.text(), true, false, source, false, List.of(), (byte) 0, null));
   }
 }

@@ -33,17 +33,16 @@ public final class PushTelemetryHandler
       KafkaRequestResponder<PushTelemetry.Response> responder) {
     Map<String, String> attributes =
         GetTelemetrySubscriptionsHandler.matchAttributes(context, request.clientInstanceId());
-    executor.execute(
-        () -> {
-          ErrorCode error =
-              telemetry.push(
-                  request.clientInstanceId(),
-                  request.subscriptionId(),
-                  request.compressionType(),
-                  request.metrics(),
-                  request.terminating(),
-                  attributes);
-          responder.send(new PushTelemetry.Response(0, error.code()));
-        });
+    executor.execute(() -> {
+      ErrorCode error =
+          telemetry.push(
+              request.clientInstanceId(),
+              request.subscriptionId(),
+              request.compressionType(),
+              request.metrics(),
+              request.terminating(),
+              attributes);
+      responder.send(new PushTelemetry.Response(0, error.code()));
+    });
   }
 }

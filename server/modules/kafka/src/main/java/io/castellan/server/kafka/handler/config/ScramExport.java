@@ -37,15 +37,14 @@ final class ScramExport {
     List<ConfigDescription> entries = new ArrayList<>();
     image
         .userConfigs()
-        .forEach(
-            (user, config) -> {
-              for (ScramHash hash : ScramHash.values()) {
-                String text = config.get(hash.mechanism());
-                if (text != null) {
-                  entries.add(entry(ScramTransfer.entryName(hash.mechanism(), user), text, true));
-                }
-              }
-            });
+        .forEach((user, config) -> {
+          for (ScramHash hash : ScramHash.values()) {
+            String text = config.get(hash.mechanism());
+            if (text != null) {
+              entries.add(entry(ScramTransfer.entryName(hash.mechanism(), user), text, true));
+            }
+          }
+        });
     log.info(
         "Exported SCRAM credentials count={} principal={} peer={}",
         entries.size(),

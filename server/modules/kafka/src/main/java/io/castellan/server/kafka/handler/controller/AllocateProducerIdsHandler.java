@@ -32,27 +32,25 @@ public final class AllocateProducerIdsHandler
       responder.send(errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
-    access.withController(
-        controller -> {
-          if (controller == null) {
-            responder.send(errorResponse(ErrorCode.NOT_CONTROLLER));
-          } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
-            responder.send(errorResponse(ErrorCode.STALE_BROKER_EPOCH));
-          } else {
-            controller
-                .producerIdBlocks(request.brokerId())
-                .reserve(
-                    block ->
-                        responder.send(
-                            block == null
-                                ? errorResponse(
-                                    controller.isActive()
-                                        ? ErrorCode.UNKNOWN_SERVER_ERROR
-                                        : ErrorCode.NOT_CONTROLLER)
-                                : new AllocateProducerIds.Response(
-                                    0, ErrorCode.NONE.code(), block.first(), (int) block.size())));
-          }
-        });
+    access.withController(controller -> {
+      if (controller == null) {
+        responder.send(errorResponse(ErrorCode.NOT_CONTROLLER));
+      } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
+        responder.send(errorResponse(ErrorCode.STALE_BROKER_EPOCH));
+      } else {
+        controller
+            .producerIdBlocks(request.brokerId())
+            .reserve(block ->
+                responder.send(
+                    block == null
+                        ? errorResponse(
+                            controller.isActive()
+                                ? ErrorCode.UNKNOWN_SERVER_ERROR
+                                : ErrorCode.NOT_CONTROLLER)
+                        : new AllocateProducerIds.Response(
+                            0, ErrorCode.NONE.code(), block.first(), (int) block.size())));
+      }
+    });
   }
 
   private static AllocateProducerIds.Response errorResponse(ErrorCode error) {

@@ -58,16 +58,15 @@ public final class AlterPartitionHandler
       responder.send(new Response(0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));
       return;
     }
-    access.withController(
-        controller -> {
-          if (controller == null) {
-            responder.send(new Response(0, ErrorCode.NOT_CONTROLLER.code(), List.of()));
-          } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
-            responder.send(new Response(0, ErrorCode.STALE_BROKER_EPOCH.code(), List.of()));
-          } else {
-            alterIsrs(controller, context.version(), request, responder);
-          }
-        });
+    access.withController(controller -> {
+      if (controller == null) {
+        responder.send(new Response(0, ErrorCode.NOT_CONTROLLER.code(), List.of()));
+      } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
+        responder.send(new Response(0, ErrorCode.STALE_BROKER_EPOCH.code(), List.of()));
+      } else {
+        alterIsrs(controller, context.version(), request, responder);
+      }
+    });
   }
 
   private void alterIsrs(

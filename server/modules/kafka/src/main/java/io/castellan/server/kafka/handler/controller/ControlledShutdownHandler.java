@@ -34,26 +34,25 @@ public final class ControlledShutdownHandler
       responder.send(errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
-    controllerClient.withController(
-        controller -> {
-          if (controller == null) {
-            responder.send(errorResponse(ErrorCode.NOT_CONTROLLER));
-          } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
-            responder.send(errorResponse(ErrorCode.STALE_BROKER_EPOCH));
-          } else {
-            controller.controlledShutdown(
-                request.brokerId(),
-                remaining ->
-                    responder.send(
-                        remaining == null
-                            ? errorResponse(ErrorCode.NOT_CONTROLLER)
-                            : new ControlledShutdown.Response(
-                                ErrorCode.NONE.code(),
-                                remaining.stream()
-                                    .map(p -> new RemainingPartition(p.topic(), p.partition()))
-                                    .toList())));
-          }
-        });
+    controllerClient.withController(controller -> {
+      if (controller == null) {
+        responder.send(errorResponse(ErrorCode.NOT_CONTROLLER));
+      } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
+        responder.send(errorResponse(ErrorCode.STALE_BROKER_EPOCH));
+      } else {
+        controller.controlledShutdown(
+            request.brokerId(),
+            remaining ->
+                responder.send(
+                    remaining == null
+                        ? errorResponse(ErrorCode.NOT_CONTROLLER)
+                        : new ControlledShutdown.Response(
+                            ErrorCode.NONE.code(),
+                            remaining.stream()
+                                .map(p -> new RemainingPartition(p.topic(), p.partition()))
+                                .toList())));
+      }
+    });
   }
 
   private static ControlledShutdown.Response errorResponse(ErrorCode error) {

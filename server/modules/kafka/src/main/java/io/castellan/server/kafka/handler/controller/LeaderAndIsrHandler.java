@@ -90,9 +90,8 @@ public final class LeaderAndIsrHandler
       byTopic.computeIfAbsent(state.topicName(), topic -> new ArrayList<>()).add(state);
     }
     List<LeaderAndIsr.Request.TopicState> topics = new ArrayList<>(byTopic.size());
-    byTopic.forEach(
-        (topic, states) ->
-            topics.add(new LeaderAndIsr.Request.TopicState(topic, Uuid.ZERO, states)));
+    byTopic.forEach((topic, states) ->
+        topics.add(new LeaderAndIsr.Request.TopicState(topic, Uuid.ZERO, states)));
     return topics;
   }
 
@@ -131,12 +130,10 @@ public final class LeaderAndIsrHandler
             .map(outcome -> outcome.error.toCompletableFuture())
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(all)
-        .whenComplete(
-            (done, ignored) -> {
-              controlPlane.onLeaderAndIsrApplied();
-              responder.send(
-                  version >= FIRST_WITH_TOPIC_IDS ? byTopicId(outcomes) : byName(outcomes));
-            });
+        .whenComplete((done, ignored) -> {
+          controlPlane.onLeaderAndIsrApplied();
+          responder.send(version >= FIRST_WITH_TOPIC_IDS ? byTopicId(outcomes) : byName(outcomes));
+        });
   }
 
   private static LeaderAndIsr.Response byName(List<PartitionResult> outcomes) {
@@ -154,9 +151,8 @@ public final class LeaderAndIsrHandler
           .add(outcome.toPartitionError());
     }
     List<LeaderAndIsr.Response.TopicError> topics = new ArrayList<>(errors.size());
-    errors.forEach(
-        (id, partitionErrors) ->
-            topics.add(new LeaderAndIsr.Response.TopicError(id, partitionErrors)));
+    errors.forEach((id, partitionErrors) ->
+        topics.add(new LeaderAndIsr.Response.TopicError(id, partitionErrors)));
     return new LeaderAndIsr.Response(ErrorCode.NONE.code(), List.of(), topics);
   }
 }

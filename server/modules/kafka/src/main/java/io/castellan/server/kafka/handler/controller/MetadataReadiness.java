@@ -70,12 +70,11 @@ final class MetadataReadiness {
       var unused =
           topicStore
               .hasTopics()
-              .thenAccept(
-                  hasTopics -> {
-                    if (!hasTopics) {
-                      done.complete(null);
-                    }
-                  });
+              .thenAccept(hasTopics -> {
+                if (!hasTopics) {
+                  done.complete(null);
+                }
+              });
     } else if (containsAllHostedTopics(image) && hostsAllAssignedPartitions(image)) {
       done.complete(null);
     }

@@ -74,12 +74,11 @@ public final class StopReplicaHandler
             .map(outcome -> outcome.error.toCompletableFuture())
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(all)
-        .whenComplete(
-            (done, ignored) ->
-                responder.send(
-                    new StopReplica.Response(
-                        ErrorCode.NONE.code(),
-                        outcomes.stream().map(PartitionResult::toPartitionError).toList())));
+        .whenComplete((done, ignored) ->
+            responder.send(
+                new StopReplica.Response(
+                    ErrorCode.NONE.code(),
+                    outcomes.stream().map(PartitionResult::toPartitionError).toList())));
   }
 
   private PartitionResult stop(String topic, int partition, int leaderEpoch, boolean delete) {

@@ -51,22 +51,21 @@ final class BlockingFetchPartitionReads {
   private void submit(
       int first, Consumer<Read> action, Runnable onDone, Consumer<RuntimeException> onFailure) {
     Executor executor = reads.get(first).executor();
-    executor.execute(
-        () -> {
-          int next = first;
-          try {
-            while (next < reads.size() && reads.get(next).executor().equals(executor)) {
-              action.accept(reads.get(next++));
-            }
-          } catch (RuntimeException e) {
-            onFailure.accept(e);
-            return;
-          }
-          if (next < reads.size()) {
-            submit(next, action, onDone, onFailure);
-          } else {
-            onDone.run();
-          }
-        });
+    executor.execute(() -> {
+      int next = first;
+      try {
+        while (next < reads.size() && reads.get(next).executor().equals(executor)) {
+          action.accept(reads.get(next++));
+        }
+      } catch (RuntimeException e) {
+        onFailure.accept(e);
+        return;
+      }
+      if (next < reads.size()) {
+        submit(next, action, onDone, onFailure);
+      } else {
+        onDone.run();
+      }
+    });
   }
 }

@@ -225,20 +225,19 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
       onChunk.accept(first);
       return;
     }
-    executor.execute(
-        () -> {
-          ByteBuf chunk = null;
-          try {
-            chunk = nextChunk();
-          } catch (RuntimeException | OutOfMemoryError e) {
-            log.error(
-                "Failed to down-convert records for an old consumer; closing the connection"
-                    + " segment=[{}]",
-                slice,
-                e);
-          }
-          onChunk.accept(chunk);
-        });
+    executor.execute(() -> {
+      ByteBuf chunk = null;
+      try {
+        chunk = nextChunk();
+      } catch (RuntimeException | OutOfMemoryError e) {
+        log.error(
+            "Failed to down-convert records for an old consumer; closing the connection"
+                + " segment=[{}]",
+            slice,
+            e);
+      }
+      onChunk.accept(chunk);
+    });
   }
 
   private ByteBuf nextChunk() {

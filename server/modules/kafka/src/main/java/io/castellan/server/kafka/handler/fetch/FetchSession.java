@@ -88,12 +88,11 @@ final class FetchSession {
     this.createdMs = nowMs;
     this.lastUsedMs = nowMs;
     this.lastWakeAllMs = nowMs;
-    initialPartitions.forEach(
-        partition -> {
-          if (partitions.putIfAbsent(keyOf(partition), partition) == null) {
-            add(partition);
-          }
-        });
+    initialPartitions.forEach(partition -> {
+      if (partitions.putIfAbsent(keyOf(partition), partition) == null) {
+        add(partition);
+      }
+    });
     this.size = partitions.size();
   }
 
@@ -218,12 +217,11 @@ final class FetchSession {
    * skipped as idle.
    */
   List<FetchRequestPartition> activePartitions() {
-    wakeups.drain(
-        woken -> {
-          if (partitions.get(keyOf(woken)) == woken) {
-            active.add(woken);
-          }
-        });
+    wakeups.drain(woken -> {
+      if (partitions.get(keyOf(woken)) == woken) {
+        active.add(woken);
+      }
+    });
     return new ArrayList<>(active);
   }
 

@@ -83,20 +83,18 @@ public final class ListOffsetsHandler
     var unused =
         allOf(
                 diskLookups.entrySet().stream()
-                    .map(
-                        dir ->
-                            CompletableFuture.supplyAsync(
-                                    () -> allOf(dir.getValue().stream().map(Supplier::get)),
-                                    dir.getKey())
-                                .thenCompose(lookups -> lookups)))
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure == null) {
-                    responder.send(response);
-                  } else {
-                    responder.fail(context, failure);
-                  }
-                });
+                    .map(dir ->
+                        CompletableFuture.supplyAsync(
+                                () -> allOf(dir.getValue().stream().map(Supplier::get)),
+                                dir.getKey())
+                            .thenCompose(lookups -> lookups)))
+            .whenComplete((done, failure) -> {
+              if (failure == null) {
+                responder.send(response);
+              } else {
+                responder.fail(context, failure);
+              }
+            });
   }
 
   private static CompletableFuture<Void> allOf(Stream<CompletableFuture<?>> futures) {
@@ -158,10 +156,9 @@ public final class ListOffsetsHandler
           partitionResponses.add(errorResult(requested, ErrorCode.UNKNOWN_SERVER_ERROR));
           diskLookups
               .computeIfAbsent(partition.diskReadExecutor(), executor -> new ArrayList<>())
-              .add(
-                  () ->
-                      find(context, request, partition, requested)
-                          .thenAccept(result -> partitionResponses.set(index, result)));
+              .add(() ->
+                  find(context, request, partition, requested)
+                      .thenAccept(result -> partitionResponses.set(index, result)));
         } else {
           partitionResponses.add(find(context, request, partition, requested).join());
         }
@@ -242,13 +239,12 @@ public final class ListOffsetsHandler
       }
       return lookup
           .thenApply(offset -> result(context.version(), requested, view, isolation, offset))
-          .exceptionally(
-              failure ->
-                  errorResult(
-                      requested,
-                      failure.getCause() instanceof TimeoutException
-                          ? ErrorCode.REQUEST_TIMED_OUT
-                          : RemoteLog.errorOf(failure.getCause())));
+          .exceptionally(failure ->
+              errorResult(
+                  requested,
+                  failure.getCause() instanceof TimeoutException
+                      ? ErrorCode.REQUEST_TIMED_OUT
+                      : RemoteLog.errorOf(failure.getCause())));
     } catch (StorageException e) {
       return CompletableFuture.completedFuture(
           errorResult(requested, partition.onReadFailure(view, e)));

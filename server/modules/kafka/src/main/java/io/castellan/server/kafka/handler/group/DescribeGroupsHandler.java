@@ -82,15 +82,14 @@ public final class DescribeGroupsHandler
     String protocol = stable ? snapshot.protocolName() : null;
     List<DescribedGroupMember> members =
         snapshot.members().stream()
-            .map(
-                member ->
-                    new DescribedGroupMember(
-                        member.memberId(),
-                        member.instanceId(),
-                        member.clientId(),
-                        member.clientHost(),
-                        stable ? member.subscription() : Bytes.EMPTY,
-                        stable ? member.assignment() : Bytes.EMPTY))
+            .map(member ->
+                new DescribedGroupMember(
+                    member.memberId(),
+                    member.instanceId(),
+                    member.clientId(),
+                    member.clientHost(),
+                    stable ? member.subscription() : Bytes.EMPTY,
+                    stable ? member.assignment() : Bytes.EMPTY))
             .toList();
     return new DescribedGroup(
         ErrorCode.NONE.code(),

@@ -131,10 +131,8 @@ final class LegacyZkOffsetsHandler {
     ClusterImage image = cluster.get();
     List<OffsetFetch.Response.Topic> topics = new ArrayList<>();
     Countdown pending =
-        new Countdown(
-            () ->
-                responder.send(
-                    new OffsetFetch.Response(0, topics, ErrorCode.NONE.code(), List.of())));
+        new Countdown(() ->
+            responder.send(new OffsetFetch.Response(0, topics, ErrorCode.NONE.code(), List.of())));
     List<OffsetFetch.Request.Topic> requested =
         request.topics() == null ? List.of() : request.topics();
     if (rejectIfTooMany(

@@ -150,9 +150,8 @@ public final class OffsetCommitBatch {
   private boolean isFenced() {
     return context.clientId().equals(CopyFence.CLIENT_ID)
         && offsets.stream()
-            .anyMatch(
-                offset ->
-                    context.isFencedFrom(cluster.get().topicConfig(offset.partition().topic())));
+            .anyMatch(offset ->
+                context.isFencedFrom(cluster.get().topicConfig(offset.partition().topic())));
   }
 
   /** Gives the error to the partitions that have none of their own. */

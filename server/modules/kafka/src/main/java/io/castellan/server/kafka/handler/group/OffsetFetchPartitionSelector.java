@@ -141,10 +141,9 @@ final class OffsetFetchPartitionSelector {
           new OffsetFetch.Response.Topic(
               topic.topic.nameOrEmpty(),
               topic.partitions.stream()
-                  .map(
-                      partition ->
-                          new OffsetFetch.Response.Partition(
-                              partition, NO_OFFSET, NO_EPOCH, "", error.code()))
+                  .map(partition ->
+                      new OffsetFetch.Response.Partition(
+                          partition, NO_OFFSET, NO_EPOCH, "", error.code()))
                   .toList()));
     }
     return topics;
@@ -199,15 +198,14 @@ final class OffsetFetchPartitionSelector {
   private List<RequestedTopic> allCommittedTopics(Collection<TopicPartition> committed) {
     List<RequestedTopic> all = new ArrayList<>();
     TopicPartition.byTopic(new TreeSet<>(committed))
-        .forEach(
-            (name, partitions) -> {
-              TopicImage topic = image.topic(name);
-              Uuid id = topic == null ? Uuid.ZERO : topic.id();
-              if (isAuthorized.test(name) && (!byId || !id.isZero())) {
-                // Skip a topic that has no ID if this response version identifies topics by ID.
-                all.add(new RequestedTopic(new TopicNameOrId(name, id), partitions));
-              }
-            });
+        .forEach((name, partitions) -> {
+          TopicImage topic = image.topic(name);
+          Uuid id = topic == null ? Uuid.ZERO : topic.id();
+          if (isAuthorized.test(name) && (!byId || !id.isZero())) {
+            // Skip a topic that has no ID if this response version identifies topics by ID.
+            all.add(new RequestedTopic(new TopicNameOrId(name, id), partitions));
+          }
+        });
     return all;
   }
 

@@ -92,13 +92,12 @@ final class StreamsDescribeEncoder {
       List<StreamsGroupRecord.TopicInfo> topics, Map<String, Integer> counts) {
     return topics.stream()
         .sorted(Comparator.comparing(StreamsGroupRecord.TopicInfo::name))
-        .map(
-            topic ->
-                new Response.TopicInfo(
-                    topic.name(),
-                    counts.getOrDefault(topic.name(), topic.partitions()),
-                    topic.replicationFactor(),
-                    keyValues(topic.topicConfigs())))
+        .map(topic ->
+            new Response.TopicInfo(
+                topic.name(),
+                counts.getOrDefault(topic.name(), topic.partitions()),
+                topic.replicationFactor(),
+                keyValues(topic.topicConfigs())))
         .toList();
   }
 
@@ -132,9 +131,8 @@ final class StreamsDescribeEncoder {
   private static List<Response.TaskOffset> offsets(Map<TaskId, Long> offsets) {
     List<Response.TaskOffset> all = new ArrayList<>();
     new TreeMap<>(offsets)
-        .forEach(
-            (task, offset) ->
-                all.add(new Response.TaskOffset(task.subtopology(), task.partition(), offset)));
+        .forEach((task, offset) ->
+            all.add(new Response.TaskOffset(task.subtopology(), task.partition(), offset)));
     return all;
   }
 

@@ -115,11 +115,10 @@ public final class StreamsGroupHeartbeatHandler
     List<Status> statuses =
         (before == null ? List.<Status>of() : before)
             .stream()
-                .map(
-                    status ->
-                        status.statusCode() == MISSING_INTERNAL_TOPICS
-                            ? new Status(status.statusCode(), status.statusDetail() + details)
-                            : status)
+                .map(status ->
+                    status.statusCode() == MISSING_INTERNAL_TOPICS
+                        ? new Status(status.statusCode(), status.statusDetail() + details)
+                        : status)
                 .toList();
     return new StreamsGroupHeartbeat.Response(
         response.throttleTimeMs(),

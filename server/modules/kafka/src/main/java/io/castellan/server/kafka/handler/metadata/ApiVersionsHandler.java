@@ -95,10 +95,9 @@ public final class ApiVersionsHandler
   private List<ApiVersions.Response.ApiVersion> versions() {
     return registry.servedApis().stream()
         .filter(served -> registry.maxAdvertisedVersion(served) >= served.minVersion())
-        .map(
-            served ->
-                new ApiVersions.Response.ApiVersion(
-                    served.api().id(), served.minVersion(), registry.maxAdvertisedVersion(served)))
+        .map(served ->
+            new ApiVersions.Response.ApiVersion(
+                served.api().id(), served.minVersion(), registry.maxAdvertisedVersion(served)))
         .toList();
   }
 
@@ -107,21 +106,19 @@ public final class ApiVersionsHandler
     FinalizedFeatures current = features.get();
     List<ApiVersions.Response.SupportedFeatureKey> supported = new ArrayList<>();
     if (kraftFeatures != null) {
-      kraftFeatures.forEach(
-          (name, range) -> {
-            if (range.min() > 0 || context.version() >= FIRST_WITH_LEVEL_0) {
-              supported.add(
-                  new ApiVersions.Response.SupportedFeatureKey(
-                      name, (short) range.min(), (short) range.max()));
-            }
-          });
+      kraftFeatures.forEach((name, range) -> {
+        if (range.min() > 0 || context.version() >= FIRST_WITH_LEVEL_0) {
+          supported.add(
+              new ApiVersions.Response.SupportedFeatureKey(
+                  name, (short) range.min(), (short) range.max()));
+        }
+      });
     } else if (context.version() >= FIRST_WITH_LEVEL_0) {
       Map<String, Integer> supportedLevels = new TreeMap<>(ClusterFeatures.FIXED_LEVELS);
       supportedLevels.putAll(ClusterFeatures.MAX_LEVELS);
-      supportedLevels.forEach(
-          (name, max) ->
-              supported.add(
-                  new ApiVersions.Response.SupportedFeatureKey(name, (short) 0, max.shortValue())));
+      supportedLevels.forEach((name, max) ->
+          supported.add(
+              new ApiVersions.Response.SupportedFeatureKey(name, (short) 0, max.shortValue())));
     }
     List<ApiVersions.Response.FinalizedFeatureKey> finalized = new ArrayList<>();
     // For older ApiVersions requests, omit the features that are always enabled in Castellan. The
@@ -131,11 +128,10 @@ public final class ApiVersionsHandler
     Map<String, Integer> finalizedLevels =
         new TreeMap<>(includeBuiltIn ? ClusterFeatures.FIXED_LEVELS : Map.of());
     finalizedLevels.putAll(current.levels());
-    finalizedLevels.forEach(
-        (name, level) ->
-            finalized.add(
-                new ApiVersions.Response.FinalizedFeatureKey(
-                    name, level.shortValue(), level.shortValue())));
+    finalizedLevels.forEach((name, level) ->
+        finalized.add(
+            new ApiVersions.Response.FinalizedFeatureKey(
+                name, level.shortValue(), level.shortValue())));
     return new ApiVersions.Response(
         error.code(), versions, 0, supported, current.epoch(), finalized, false);
   }

@@ -62,15 +62,14 @@ public final class DescribeQuorumHandler
       var unused =
           quorum
               .describe()
-              .thenAccept(
-                  state ->
-                      responder.send(
-                          state.isPresent()
-                              ? response(state.get(), withNodes)
-                              : errorResponse(
-                                  ErrorCode.NOT_LEADER_OR_FOLLOWER,
-                                  "The metadata quorum has no leader that this broker can"
-                                      + " reach.")));
+              .thenAccept(state ->
+                  responder.send(
+                      state.isPresent()
+                          ? response(state.get(), withNodes)
+                          : errorResponse(
+                              ErrorCode.NOT_LEADER_OR_FOLLOWER,
+                              "The metadata quorum has no leader that this broker can"
+                                  + " reach.")));
     }
   }
 

@@ -319,10 +319,9 @@ final class InFlightProduceRequest {
     if (!result.recordErrors().isEmpty()) {
       recordErrors =
           result.recordErrors().stream()
-              .map(
-                  recordError ->
-                      new Produce.Response.BatchIndexAndErrorMessage(
-                          recordError.batchIndex(), recordError.message()))
+              .map(recordError ->
+                  new Produce.Response.BatchIndexAndErrorMessage(
+                      recordError.batchIndex(), recordError.message()))
               .toList();
     }
     return new Produce.Response.PartitionProduceResponse(

@@ -93,21 +93,18 @@ public final class CreateAclsHandler
               addition -> addition.resultIndexes.forEach(slot -> outcomes.set(slot, errorResult)));
       return;
     }
-    additions.forEach(
-        (pattern, addition) ->
-            store.update(
-                pattern,
-                list -> {
-                  list.addAll(addition.entries);
-                  return list;
-                },
-                error ->
-                    addition.resultIndexes.forEach(
-                        slot ->
-                            outcomes.set(
-                                slot,
-                                new AclCreationResult(
-                                    error.code(), KafkaAclErrorMessages.of(error))))));
+    additions.forEach((pattern, addition) ->
+        store.update(
+            pattern,
+            list -> {
+              list.addAll(addition.entries);
+              return list;
+            },
+            error ->
+                addition.resultIndexes.forEach(slot ->
+                    outcomes.set(
+                        slot,
+                        new AclCreationResult(error.code(), KafkaAclErrorMessages.of(error))))));
   }
 
   private static ResourcePattern toResourcePattern(AclCreation creation)

@@ -124,7 +124,7 @@ public final class DelegationTokenService {
             ? periodMs > 0 && periodMs <= settings.expiryTimeMs()
             : periodMs >= 0;
     long renewPeriodMs = isGranted ? periodMs : settings.expiryTimeMs();
-    updateToken(caller, secret, done, (token) -> extended(token, renewPeriodMs));
+    updateToken(caller, secret, done, token -> extended(token, renewPeriodMs));
   }
 
   /** Expires a token after a period, or immediately if the period is negative. */

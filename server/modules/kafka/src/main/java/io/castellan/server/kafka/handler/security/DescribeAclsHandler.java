@@ -59,27 +59,24 @@ public final class DescribeAclsHandler
     List<Resource> resources = new ArrayList<>();
     acls.get()
         .acls()
-        .forEach(
-            (pattern, list) -> {
-              List<AclDescription> found =
-                  !filter.matches(pattern)
-                      ? List.of()
-                      : list.stream()
-                          .filter(filter::matches)
-                          .map(
-                              entry ->
-                                  new AclDescription(
-                                      entry.principal(),
-                                      entry.host(),
-                                      entry.operation().code(),
-                                      entry.permissionCode()))
-                          .toList();
-              if (!found.isEmpty()) {
-                resources.add(
-                    new Resource(
-                        pattern.type().code(), pattern.name(), pattern.patternCode(), found));
-              }
-            });
+        .forEach((pattern, list) -> {
+          List<AclDescription> found =
+              !filter.matches(pattern)
+                  ? List.of()
+                  : list.stream()
+                      .filter(filter::matches)
+                      .map(entry ->
+                          new AclDescription(
+                              entry.principal(),
+                              entry.host(),
+                              entry.operation().code(),
+                              entry.permissionCode()))
+                      .toList();
+          if (!found.isEmpty()) {
+            resources.add(
+                new Resource(pattern.type().code(), pattern.name(), pattern.patternCode(), found));
+          }
+        });
     return resources;
   }
 

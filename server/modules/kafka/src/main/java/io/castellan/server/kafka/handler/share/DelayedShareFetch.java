@@ -210,15 +210,14 @@ final class DelayedShareFetch {
           result ->
               context
                   .eventLoop()
-                  .execute(
-                      () -> {
-                        if (result.needsRetry()) {
-                          acquireFrom(current, first, true, waiter);
-                        } else {
-                          responseBuilder.add(key, resolved.topic(), result);
-                          acquireFrom(current + 1, first, false, waiter);
-                        }
-                      }));
+                  .execute(() -> {
+                    if (result.needsRetry()) {
+                      acquireFrom(current, first, true, waiter);
+                    } else {
+                      responseBuilder.add(key, resolved.topic(), result);
+                      acquireFrom(current + 1, first, false, waiter);
+                    }
+                  }));
       return;
     }
     completeOrDelay();

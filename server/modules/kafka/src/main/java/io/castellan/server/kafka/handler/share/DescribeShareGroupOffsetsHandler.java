@@ -121,17 +121,14 @@ public final class DescribeShareGroupOffsetsHandler
     List<RequestedPartition> requested = new ArrayList<>();
     List<DescribeShareGroupOffsets.Request.Topic> topics = group.topics();
     if (topics == null) {
-      initialized.forEach(
-          (topicId, partitions) -> {
-            TopicImage topic = image.topic(topicId);
-            String name = topic == null ? null : topic.name();
-            if (name != null && context.canDescribe(ResourceType.TOPIC, name)) {
-              partitions.forEach(
-                  partitionIndex ->
-                      requested.add(
-                          new RequestedPartition(name, topicId, partitionIndex, true, true)));
-            }
-          });
+      initialized.forEach((topicId, partitions) -> {
+        TopicImage topic = image.topic(topicId);
+        String name = topic == null ? null : topic.name();
+        if (name != null && context.canDescribe(ResourceType.TOPIC, name)) {
+          partitions.forEach(partitionIndex ->
+              requested.add(new RequestedPartition(name, topicId, partitionIndex, true, true)));
+        }
+      });
       return requested;
     }
     for (DescribeShareGroupOffsets.Request.Topic topic : topics) {
@@ -140,15 +137,14 @@ public final class DescribeShareGroupOffsetsHandler
       Uuid id = existing == null || !authorized ? Uuid.ZERO : existing.id();
       topic
           .partitions()
-          .forEach(
-              partitionIndex ->
-                  requested.add(
-                      new RequestedPartition(
-                          topic.topicName(),
-                          id,
-                          partitionIndex,
-                          authorized,
-                          initialized.getOrDefault(id, Set.of()).contains(partitionIndex))));
+          .forEach(partitionIndex ->
+              requested.add(
+                  new RequestedPartition(
+                      topic.topicName(),
+                      id,
+                      partitionIndex,
+                      authorized,
+                      initialized.getOrDefault(id, Set.of()).contains(partitionIndex))));
     }
     return requested;
   }
@@ -228,11 +224,10 @@ public final class DescribeShareGroupOffsetsHandler
       topics.computeIfAbsent(entry.topic, name -> new ArrayList<>()).add(found.get(i));
     }
     List<DescribeShareGroupOffsets.Response.Topic> topicResults = new ArrayList<>();
-    topics.forEach(
-        (name, partitions) ->
-            topicResults.add(
-                new DescribeShareGroupOffsets.Response.Topic(
-                    name, ids.getOrDefault(name, Uuid.ZERO), partitions)));
+    topics.forEach((name, partitions) ->
+        topicResults.add(
+            new DescribeShareGroupOffsets.Response.Topic(
+                name, ids.getOrDefault(name, Uuid.ZERO), partitions)));
     return new DescribeShareGroupOffsets.Response.Group(
         groupId, topicResults, ErrorCode.NONE.code(), null);
   }

@@ -77,13 +77,12 @@ public final class ReadShareGroupStateHandler
         state.stateEpoch(),
         state.startOffset(),
         state.batches().stream()
-            .map(
-                batch ->
-                    new ReadShareGroupState.Response.StateBatch(
-                        batch.firstOffset(),
-                        batch.lastOffset(),
-                        batch.state().code(),
-                        batch.deliveryCount()))
+            .map(batch ->
+                new ReadShareGroupState.Response.StateBatch(
+                    batch.firstOffset(),
+                    batch.lastOffset(),
+                    batch.state().code(),
+                    batch.deliveryCount()))
             .toList());
   }
 

@@ -105,10 +105,9 @@ public final class ShareAcknowledgeHandler
         all.put(
             new SharePartitionKey(groupId, topic.topicId(), partition.partitionIndex()),
             partition.acknowledgementBatches().stream()
-                .map(
-                    batch ->
-                        new AcknowledgementBatch(
-                            batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes()))
+                .map(batch ->
+                    new AcknowledgementBatch(
+                        batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes()))
                 .toList());
       }
     }
@@ -119,32 +118,30 @@ public final class ShareAcknowledgeHandler
       ShareSessionRequestProcessor member, Map<SharePartitionKey, AcknowledgeResult> outcomes) {
     CurrentLeaderHintCollector hints = member.newLeaderHints();
     Map<Uuid, List<ShareAcknowledge.Response.PartitionData>> topics = new LinkedHashMap<>();
-    outcomes.forEach(
-        (key, outcome) -> {
-          ErrorCode error = outcome.error();
-          int noLeader = error == ErrorCode.NOT_LEADER_OR_FOLLOWER ? -1 : 0;
-          ClusterMetadataLookup.Leader leader = leader(hints, key, error);
-          topics
-              .computeIfAbsent(key.topicId(), id -> new ArrayList<>())
-              .add(
-                  new ShareAcknowledge.Response.PartitionData(
-                      key.partition(),
-                      error.code(),
-                      outcome.message(),
-                      leader == null
-                          ? new ShareAcknowledge.Response.LeaderIdAndEpoch(noLeader, noLeader)
-                          : new ShareAcknowledge.Response.LeaderIdAndEpoch(
-                              leader.id(), leader.leaderEpoch())));
-        });
+    outcomes.forEach((key, outcome) -> {
+      ErrorCode error = outcome.error();
+      int noLeader = error == ErrorCode.NOT_LEADER_OR_FOLLOWER ? -1 : 0;
+      ClusterMetadataLookup.Leader leader = leader(hints, key, error);
+      topics
+          .computeIfAbsent(key.topicId(), id -> new ArrayList<>())
+          .add(
+              new ShareAcknowledge.Response.PartitionData(
+                  key.partition(),
+                  error.code(),
+                  outcome.message(),
+                  leader == null
+                      ? new ShareAcknowledge.Response.LeaderIdAndEpoch(noLeader, noLeader)
+                      : new ShareAcknowledge.Response.LeaderIdAndEpoch(
+                          leader.id(), leader.leaderEpoch())));
+    });
     return new ShareAcknowledge.Response(
         0,
         ErrorCode.NONE.code(),
         null,
         sharePartitionManager.config(member.groupId()).lockDurationMs(),
         topics.entrySet().stream()
-            .map(
-                topic ->
-                    new ShareAcknowledge.Response.TopicResponse(topic.getKey(), topic.getValue()))
+            .map(topic ->
+                new ShareAcknowledge.Response.TopicResponse(topic.getKey(), topic.getValue()))
             .toList(),
         hints.endpoints(ShareAcknowledge.Response.NodeEndpoint::new));
   }

@@ -170,12 +170,11 @@ public final class ShareFetchHandler
           acknowledgements.put(
               key,
               partition.acknowledgementBatches().stream()
-                  .map(
-                      batch ->
-                          new AcknowledgementBatch(
-                              batch.firstOffset(),
-                              batch.lastOffset(),
-                              List.copyOf(batch.acknowledgeTypes())))
+                  .map(batch ->
+                      new AcknowledgementBatch(
+                          batch.firstOffset(),
+                          batch.lastOffset(),
+                          List.copyOf(batch.acknowledgeTypes())))
                   .toList());
         }
       }

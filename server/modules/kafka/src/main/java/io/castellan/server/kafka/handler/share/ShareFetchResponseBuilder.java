@@ -103,21 +103,19 @@ final class ShareFetchResponseBuilder {
     acknowledgeResults.keySet().forEach(key -> all.putIfAbsent(key, empty));
     alwaysIncluded.forEach(key -> all.putIfAbsent(key, empty));
     Map<Uuid, List<ShareFetch.Response.PartitionData>> topics = new LinkedHashMap<>();
-    all.forEach(
-        (key, entry) ->
-            topics
-                .computeIfAbsent(key.topicId(), id -> new ArrayList<>())
-                .add(toPartitionData(key, entry)));
+    all.forEach((key, entry) ->
+        topics
+            .computeIfAbsent(key.topicId(), id -> new ArrayList<>())
+            .add(toPartitionData(key, entry)));
     return new ShareFetch.Response(
         0,
         ErrorCode.NONE.code(),
         null,
         lockMs,
         topics.entrySet().stream()
-            .map(
-                topic ->
-                    new ShareFetch.Response.ShareFetchableTopicResponse(
-                        topic.getKey(), topic.getValue()))
+            .map(topic ->
+                new ShareFetch.Response.ShareFetchableTopicResponse(
+                    topic.getKey(), topic.getValue()))
             .toList(),
         hints.endpoints(ShareFetch.Response.NodeEndpoint::new));
   }
@@ -144,10 +142,9 @@ final class ShareFetchResponseBuilder {
             : new ShareFetch.Response.LeaderIdAndEpoch(leader.id(), leader.leaderEpoch()),
         slice == null ? RecordsPayload.of(Unpooled.EMPTY_BUFFER) : new ZeroCopyFetchRecords(slice),
         fetchResult.acquired().stream()
-            .map(
-                records ->
-                    new ShareFetch.Response.AcquiredRecords(
-                        records.firstOffset(), records.lastOffset(), records.deliveryCount()))
+            .map(records ->
+                new ShareFetch.Response.AcquiredRecords(
+                    records.firstOffset(), records.lastOffset(), records.deliveryCount()))
             .toList());
   }
 }

@@ -149,15 +149,14 @@ final class ShareSessionRequestProcessor {
             errors ->
                 context
                     .eventLoop()
-                    .execute(
-                        () -> {
-                          Map<SharePartitionKey, AcknowledgeResult> byKey = new LinkedHashMap<>();
-                          for (int i = 0; i < keys.size(); i++) {
-                            byKey.put(keys.get(i), errors.get(i));
-                            metrics(keys.get(i)).onShareAcknowledged(errors.get(i).error());
-                          }
-                          done.accept(byKey);
-                        }));
+                    .execute(() -> {
+                      Map<SharePartitionKey, AcknowledgeResult> byKey = new LinkedHashMap<>();
+                      for (int i = 0; i < keys.size(); i++) {
+                        byKey.put(keys.get(i), errors.get(i));
+                        metrics(keys.get(i)).onShareAcknowledged(errors.get(i).error());
+                      }
+                      done.accept(byKey);
+                    }));
     for (int i = 0; i < keys.size(); i++) {
       int resultIndex = i;
       SharePartitionKey key = keys.get(i);

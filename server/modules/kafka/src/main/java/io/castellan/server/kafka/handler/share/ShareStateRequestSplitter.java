@@ -74,14 +74,13 @@ record ShareStateRequestSplitter<T, P, R>(
         SharePartitionKey key =
             new SharePartitionKey(
                 groupId, topicId.apply(topic), partitionIndex.applyAsInt(partition));
-        operations.add(
-            () -> {
-              if (allowed) {
-                operation.run(key, partition, result -> outcomes.set(slot, result));
-              } else {
-                outcomes.set(slot, errorResult.apply(key, ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
-              }
-            });
+        operations.add(() -> {
+          if (allowed) {
+            operation.run(key, partition, result -> outcomes.set(slot, result));
+          } else {
+            outcomes.set(slot, errorResult.apply(key, ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
+          }
+        });
       }
     }
     operations.forEach(Runnable::run);

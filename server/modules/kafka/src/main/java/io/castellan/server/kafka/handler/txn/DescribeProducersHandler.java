@@ -42,11 +42,10 @@ public final class DescribeProducersHandler
     List<TopicPartition> all = new ArrayList<>();
     request
         .topics()
-        .forEach(
-            topic ->
-                topic
-                    .partitionIndexes()
-                    .forEach(index -> all.add(new TopicPartition(topic.name(), index))));
+        .forEach(topic ->
+            topic
+                .partitionIndexes()
+                .forEach(index -> all.add(new TopicPartition(topic.name(), index))));
     RequestDeduplicator<TopicPartition> deduplicator = RequestDeduplicator.of(all);
     OrderedAsyncResultCollector<PartitionResponse> outcomes =
         new OrderedAsyncResultCollector<>(
@@ -84,9 +83,8 @@ public final class DescribeProducersHandler
     }
     found
         .partition()
-        .describeProducers(
-            (error, producers) ->
-                outcomes.set(resultIndex, toPartitionResponse(partition, error, producers)));
+        .describeProducers((error, producers) ->
+            outcomes.set(resultIndex, toPartitionResponse(partition, error, producers)));
   }
 
   private static PartitionResponse toPartitionResponse(
@@ -96,15 +94,14 @@ public final class DescribeProducersHandler
         error.code(),
         null,
         producers.stream()
-            .map(
-                producer ->
-                    new DescribeProducers.Response.ProducerState(
-                        producer.producerId(),
-                        producer.epoch(),
-                        producer.lastSequence(),
-                        producer.lastTimestamp(),
-                        producer.coordinatorEpoch(),
-                        producer.txnFirstOffset()))
+            .map(producer ->
+                new DescribeProducers.Response.ProducerState(
+                    producer.producerId(),
+                    producer.epoch(),
+                    producer.lastSequence(),
+                    producer.lastTimestamp(),
+                    producer.coordinatorEpoch(),
+                    producer.txnFirstOffset()))
             .toList());
   }
 

@@ -63,14 +63,13 @@ public final class InitProducerIdHandler
     }
     String transactionalId = request.transactionalId();
     if (transactionalId == null) {
-      ids.next(
-          id ->
-              send(
-                  responder,
-                  context,
-                  id == null
-                      ? ProducerIdAndEpochResult.forError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
-                      : new ProducerIdAndEpochResult(ErrorCode.NONE, id, (short) 0, false)));
+      ids.next(id ->
+          send(
+              responder,
+              context,
+              id == null
+                  ? ProducerIdAndEpochResult.forError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
+                  : new ProducerIdAndEpochResult(ErrorCode.NONE, id, (short) 0, false)));
       return;
     }
     InitProducerIdParams initRequest =

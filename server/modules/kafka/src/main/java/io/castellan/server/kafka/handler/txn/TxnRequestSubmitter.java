@@ -60,15 +60,14 @@ final class TxnRequestSubmitter {
     Consumer<ProducerIdAndEpochResult> onResult =
         result -> {
           if (result.needsProducerId()) {
-            ids.next(
-                id -> {
-                  if (id == null) {
-                    callback.accept(
-                        ProducerIdAndEpochResult.forError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
-                  } else {
-                    submit(transactionalId, request, id, callback);
-                  }
-                });
+            ids.next(id -> {
+              if (id == null) {
+                callback.accept(
+                    ProducerIdAndEpochResult.forError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
+              } else {
+                submit(transactionalId, request, id, callback);
+              }
+            });
           } else {
             callback.accept(result);
           }

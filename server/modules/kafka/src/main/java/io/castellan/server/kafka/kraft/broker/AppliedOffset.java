@@ -87,11 +87,10 @@ final class AppliedOffset {
     }
     CompletableFuture<Boolean> reached = new CompletableFuture<>();
     ScheduledTaskHandle timeout = lane.schedule(CATCH_UP_MS, () -> reached.complete(false));
-    reached.thenAccept(
-        isCurrent -> {
-          timeout.cancel();
-          lane.execute(() -> task.accept(isCurrent));
-        });
+    reached.thenAccept(isCurrent -> {
+      timeout.cancel();
+      lane.execute(() -> task.accept(isCurrent));
+    });
     waiters.add(new Waiter(wanted, reached));
   }
 }

@@ -211,20 +211,18 @@ final class BrokerSession {
         settings.clusterId(),
         incarnation,
         endpoints.stream()
-            .map(
-                e ->
-                    new BrokerRegistration.Request.Listener(
-                        e.listener(),
-                        e.host(),
-                        e.port(),
-                        Registrations.protocolId(e.securityProtocol())))
+            .map(e ->
+                new BrokerRegistration.Request.Listener(
+                    e.listener(),
+                    e.host(),
+                    e.port(),
+                    Registrations.protocolId(e.securityProtocol())))
             .toList(),
         KraftFeatures.SUPPORTED.entrySet().stream()
             .filter(f -> version >= FIRST_WITH_LEVEL_0 || f.getValue().min() > 0)
-            .map(
-                f ->
-                    new BrokerRegistration.Request.Feature(
-                        f.getKey(), (short) f.getValue().min(), (short) f.getValue().max()))
+            .map(f ->
+                new BrokerRegistration.Request.Feature(
+                    f.getKey(), (short) f.getValue().min(), (short) f.getValue().max()))
             .toList(),
         config.identity().rack(),
         false,

@@ -130,11 +130,10 @@ final class ConfigForwarder {
                   results.addAll(loggers);
                   var rest =
                       request.resources().stream()
-                          .filter(
-                              r ->
-                                  r.resourceType() != BROKER_LOGGER
-                                      && (r.resourceType() != BROKER
-                                          || !refused.contains(r.resourceName())))
+                          .filter(r ->
+                              r.resourceType() != BROKER_LOGGER
+                                  && (r.resourceType() != BROKER
+                                      || !refused.contains(r.resourceName())))
                           .map(r -> r.resourceType() == BROKER ? toStoredForm(r) : r)
                           .toList();
                   if (rest.isEmpty()) {

@@ -163,16 +163,14 @@ final class DirectoryReporter {
               settings.nodeId(),
               brokerEpoch.getAsLong(),
               assignments.entrySet().stream()
-                  .map(
-                      directory ->
-                          new AssignReplicasToDirs.Request.DirectoryData(
-                              directory.getKey(),
-                              directory.getValue().entrySet().stream()
-                                  .map(
-                                      topic ->
-                                          new AssignReplicasToDirs.Request.TopicData(
-                                              topic.getKey(), topic.getValue()))
-                                  .toList()))
+                  .map(directory ->
+                      new AssignReplicasToDirs.Request.DirectoryData(
+                          directory.getKey(),
+                          directory.getValue().entrySet().stream()
+                              .map(topic ->
+                                  new AssignReplicasToDirs.Request.TopicData(
+                                      topic.getKey(), topic.getValue()))
+                              .toList()))
                   .toList());
       channel.send(
           AssignReplicasToDirs.Response.class,

@@ -50,13 +50,10 @@ final class EnvelopeForwarder {
     // A client must not choose a version whose fields the controller cannot be told.
     channels
         .heartbeats()
-        .onVersions(
-            versions ->
-                ForwardedApi.keys()
-                    .forEach(
-                        api ->
-                            registry.capAdvertisedVersion(
-                                api, versions.nearest(api, api.maxVersion()))));
+        .onVersions(versions ->
+            ForwardedApi.keys()
+                .forEach(api ->
+                    registry.capAdvertisedVersion(api, versions.nearest(api, api.maxVersion()))));
   }
 
   private <Q extends Record, R extends Record> void serve(

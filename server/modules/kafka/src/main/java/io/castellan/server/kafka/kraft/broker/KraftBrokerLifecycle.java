@@ -120,9 +120,8 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
     cache.markForwarding();
     this.quorumLane = new LaneWatch(node.lane(), LogDirStallDetector.CHECKS_PER_TIMEOUT);
     long stallTimeoutMs = LogDirLimits.of(config.settings()).stallTimeoutMs();
-    lane.execute(
-        () ->
-            watchQuorumLane(Math.max(1, stallTimeoutMs / LogDirStallDetector.CHECKS_PER_TIMEOUT)));
+    lane.execute(() ->
+        watchQuorumLane(Math.max(1, stallTimeoutMs / LogDirStallDetector.CHECKS_PER_TIMEOUT)));
     node.subscribe(this::queuePublish, () -> lane.execute(this::onLeaderChange));
   }
 
@@ -222,42 +221,40 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
       ReplicaStateChangeApplier replicas,
       Supplier<List<BrokerEndpoint>> advertised,
       BooleanSupplier possibleDataLoss) {
-    lane.execute(
-        () -> {
-          endpoints = advertised;
-          reporter =
-              new DirectoryReporter(
-                  settings,
-                  requireNonNull(directories),
-                  () -> requireNonNull(published),
-                  channels.replication(),
-                  session()::epoch,
-                  lane);
-          reporter.resignWhere(requireNonNull(logs).epochGuard()::needsNewEpoch);
-          publisher =
-              new ReplicaPublisher(
-                  settings.nodeId(),
-                  replicas,
-                  requireNonNull(logs),
-                  node.previousRun(),
-                  reporter,
-                  lane);
-          session()
-              .register(
-                  advertised.get(),
-                  possibleDataLoss.getAsBoolean()
-                      ? -1
-                      : node.previousRun()
-                          .intactEpoch(
-                              requireNonNull(directories), requireNonNull(logs), node.image()),
-                  refusal -> {
-                    if (refusal == null) {
-                      publish();
-                    } else {
-                      joined.completeExceptionally(new BrokerClusterJoinException(refusal));
-                    }
-                  });
-        });
+    lane.execute(() -> {
+      endpoints = advertised;
+      reporter =
+          new DirectoryReporter(
+              settings,
+              requireNonNull(directories),
+              () -> requireNonNull(published),
+              channels.replication(),
+              session()::epoch,
+              lane);
+      reporter.resignWhere(requireNonNull(logs).epochGuard()::needsNewEpoch);
+      publisher =
+          new ReplicaPublisher(
+              settings.nodeId(),
+              replicas,
+              requireNonNull(logs),
+              node.previousRun(),
+              reporter,
+              lane);
+      session()
+          .register(
+              advertised.get(),
+              possibleDataLoss.getAsBoolean()
+                  ? -1
+                  : node.previousRun()
+                      .intactEpoch(requireNonNull(directories), requireNonNull(logs), node.image()),
+              refusal -> {
+                if (refusal == null) {
+                  publish();
+                } else {
+                  joined.completeExceptionally(new BrokerClusterJoinException(refusal));
+                }
+              });
+    });
     return joined;
   }
 
@@ -269,12 +266,11 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
 
   private void queuePublish() {
     if (publishQueued.compareAndSet(false, true)) {
-      lane.execute(
-          () -> {
-            // The flag is cleared before the image is read, so a newer image queues another task.
-            publishQueued.set(false);
-            publish();
-          });
+      lane.execute(() -> {
+        // The flag is cleared before the image is read, so a newer image queues another task.
+        publishQueued.set(false);
+        publish();
+      });
     }
   }
 
@@ -374,46 +370,43 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
 
   @Override
   public void updateRegistration() {
-    lane.execute(
-        () -> {
-          long epoch = session == null ? -1 : session().epoch();
-          if (!closed && epoch >= 0) {
-            session()
-                .register(
-                    endpoints.get(),
-                    -1,
-                    refusal -> {
-                      if (refusal == null && session().epoch() != epoch) {
-                        // Apache Kafka 3's controller gives an amended registration a new epoch.
-                        requireNonNull(recorder).expect(session().epoch());
-                      } else if (refusal != null) {
-                        log.error(
-                            "Failed to update the broker's registration; retrying. {}", refusal);
-                        lane.schedule(AMEND_RETRY_MS, this::updateRegistration);
-                      }
-                    });
-          }
-        });
+    lane.execute(() -> {
+      long epoch = session == null ? -1 : session().epoch();
+      if (!closed && epoch >= 0) {
+        session()
+            .register(
+                endpoints.get(),
+                -1,
+                refusal -> {
+                  if (refusal == null && session().epoch() != epoch) {
+                    // Apache Kafka 3's controller gives an amended registration a new epoch.
+                    requireNonNull(recorder).expect(session().epoch());
+                  } else if (refusal != null) {
+                    log.error("Failed to update the broker's registration; retrying. {}", refusal);
+                    lane.schedule(AMEND_RETRY_MS, this::updateRegistration);
+                  }
+                });
+      }
+    });
   }
 
   @Override
   public void reportLogDirEvent() {
-    lane.execute(
-        () -> {
-          if (closed || published == null || publisher == null) {
-            return;
-          }
-          if (!published.version().hasDirectories()
-              && requireNonNull(directories).hasFailedSinceStartup()) {
-            // On purpose uncaught: stopping is the only way to have other leaders elected.
-            throw new IllegalStateException(
-                "A log directory has failed, which a broker can report only from metadata.version "
-                    + MetadataVersion.V3_7_IV2
-                    + " on");
-          }
-          session().heartbeatNow();
-          rolesApplied = CompletableFuture.allOf(rolesApplied, publisher.applyAll());
-        });
+    lane.execute(() -> {
+      if (closed || published == null || publisher == null) {
+        return;
+      }
+      if (!published.version().hasDirectories()
+          && requireNonNull(directories).hasFailedSinceStartup()) {
+        // On purpose uncaught: stopping is the only way to have other leaders elected.
+        throw new IllegalStateException(
+            "A log directory has failed, which a broker can report only from metadata.version "
+                + MetadataVersion.V3_7_IV2
+                + " on");
+      }
+      session().heartbeatNow();
+      rolesApplied = CompletableFuture.allOf(rolesApplied, publisher.applyAll());
+    });
   }
 
   @Override

@@ -112,10 +112,9 @@ record KraftRunStore(
     return !(settings.isController() && isAlone() && settings.directoryIds().size() == 1)
         && image.get().cluster().topics().values().stream()
             .flatMap(topic -> topic.partitions().stream())
-            .anyMatch(
-                partition ->
-                    partition.candidates().contains(settings.nodeId())
-                        && Set.of(settings.nodeId()).containsAll(partition.isr()));
+            .anyMatch(partition ->
+                partition.candidates().contains(settings.nodeId())
+                    && Set.of(settings.nodeId()).containsAll(partition.isr()));
   }
 
   private String idleRun() {

@@ -80,12 +80,11 @@ final class ReplicaPublisher {
     delta.topics().forEach((name, topic) -> update(before.topic(name), topic, batch));
     delta
         .topicConfigs()
-        .forEach(
-            (name, config) -> {
-              if (next.topic(name) != null) {
-                replicas.updateTopicConfig(name, config);
-              }
-            });
+        .forEach((name, config) -> {
+          if (next.topic(name) != null) {
+            replicas.updateTopicConfig(name, config);
+          }
+        });
     return batch.finish();
   }
 
@@ -101,11 +100,10 @@ final class ReplicaPublisher {
     requireNonNull(current)
         .topics()
         .values()
-        .forEach(
-            topic ->
-                topic.partitions().stream()
-                    .filter(this::isHosted)
-                    .forEach(partition -> batch.apply(topic, partition, false)));
+        .forEach(topic ->
+            topic.partitions().stream()
+                .filter(this::isHosted)
+                .forEach(partition -> batch.apply(topic, partition, false)));
     return batch.finish();
   }
 
@@ -205,27 +203,23 @@ final class ReplicaPublisher {
         return completedFuture(null);
       }
       CompletableFuture.allOf(results.values().toArray(CompletableFuture<?>[]::new))
-          .thenRun(
-              () ->
-                  lane.execute(
-                      () -> {
-                        // A config that changed meanwhile has missed the replicas that were not
-                        // served yet.
-                        configs.forEach(
-                            (topic, config) -> {
-                              if (requireNonNull(current).topic(topic) != null
-                                  && !config.equals(current.topicConfig(topic))) {
-                                replicas.updateTopicConfig(topic, current.topicConfig(topic));
-                              }
-                            });
-                        results.forEach(
-                            (id, error) ->
-                                directories.onApplied(
-                                    id,
-                                    error.join() == ErrorCode.NONE
-                                        || error.join() == ErrorCode.STALE_CONTROLLER_EPOCH));
-                        finished.complete(null);
-                      }));
+          .thenRun(() ->
+              lane.execute(() -> {
+                // A config that changed meanwhile has missed the replicas that were not
+                // served yet.
+                configs.forEach((topic, config) -> {
+                  if (requireNonNull(current).topic(topic) != null
+                      && !config.equals(current.topicConfig(topic))) {
+                    replicas.updateTopicConfig(topic, current.topicConfig(topic));
+                  }
+                });
+                results.forEach((id, error) ->
+                    directories.onApplied(
+                        id,
+                        error.join() == ErrorCode.NONE
+                            || error.join() == ErrorCode.STALE_CONTROLLER_EPOCH));
+                finished.complete(null);
+              }));
       return finished;
     }
   }

@@ -101,16 +101,15 @@ public final class ControllerChannel implements AutoCloseable {
       long timeoutMs,
       Consumer<R> onResponse,
       Consumer<Failure> onFailure) {
-    lane.execute(
-        () ->
-            new Call<>(
-                    responseType,
-                    request,
-                    errorCode,
-                    lane.clock().monotonicMs() + timeoutMs,
-                    onResponse,
-                    onFailure)
-                .attempt());
+    lane.execute(() ->
+        new Call<>(
+                responseType,
+                request,
+                errorCode,
+                lane.clock().monotonicMs() + timeoutMs,
+                onResponse,
+                onFailure)
+            .attempt());
   }
 
   /** Sends an admin call in the same way. */
@@ -170,11 +169,10 @@ public final class ControllerChannel implements AutoCloseable {
   /** Closes the connection. Requests that have no response yet get none. */
   @Override
   public void close() {
-    lane.execute(
-        () -> {
-          closed = true;
-          disconnect();
-        });
+    lane.execute(() -> {
+      closed = true;
+      disconnect();
+    });
   }
 
   private final class Call<R extends Record> {
@@ -235,14 +233,13 @@ public final class ControllerChannel implements AutoCloseable {
       } else {
         remote.negotiate(
             accepted ->
-                lane.execute(
-                    () -> {
-                      if (remote == client) {
-                        versions = accepted;
-                        onVersions.accept(accepted);
-                      }
-                      attempt();
-                    }),
+                lane.execute(() -> {
+                  if (remote == client) {
+                    versions = accepted;
+                    onVersions.accept(accepted);
+                  }
+                  attempt();
+                }),
             retrier(remote));
       }
     }
@@ -265,13 +262,12 @@ public final class ControllerChannel implements AutoCloseable {
 
     private Consumer<BrokerException> retrier(BrokerClient remote) {
       return failure ->
-          lane.execute(
-              () -> {
-                if (remote == client) {
-                  disconnect(); // The next process at this address may be another release.
-                }
-                retry(failure.getMessage());
-              });
+          lane.execute(() -> {
+            if (remote == client) {
+              disconnect(); // The next process at this address may be another release.
+            }
+            retry(failure.getMessage());
+          });
     }
 
     private void complete(@Nullable R response) {

@@ -45,11 +45,10 @@ public record ControllerFinder(
       RequestHeader header, Record request, Class<R> responseType, Consumer<@Nullable R> done) {
     KafkaApiHandlerRegistry.ServedApi served =
         requireNonNull(requireNonNull(local).find(header.apiKey()));
-    eventLoop.execute(
-        () ->
-            served.call(
-                RequestContext.withoutFrame(header, SELF, eventLoop),
-                request,
-                response -> done.accept(responseType.cast(response))));
+    eventLoop.execute(() ->
+        served.call(
+            RequestContext.withoutFrame(header, SELF, eventLoop),
+            request,
+            response -> done.accept(responseType.cast(response))));
   }
 }

@@ -120,13 +120,12 @@ final class ClusterControl {
       log.info("Registered a broker broker={} cleanShutdown={}", id, !unclean);
     }
     RegisterBrokerRecord registered = registration(id);
-    writer.afterCommit(
-        error ->
-            done.accept(
-                new BrokerRegistration.Response(
-                    0,
-                    error.code(),
-                    error == ErrorCode.NONE ? requireNonNull(registered).brokerEpoch() : -1)));
+    writer.afterCommit(error ->
+        done.accept(
+            new BrokerRegistration.Response(
+                0,
+                error.code(),
+                error == ErrorCode.NONE ? requireNonNull(registered).brokerEpoch() : -1)));
   }
 
   /**
@@ -151,10 +150,9 @@ final class ClusterControl {
   private static List<RegisterBrokerRecord.BrokerEndpoint> endpoints(
       BrokerRegistration.Request request) {
     return request.listeners().stream()
-        .map(
-            l ->
-                new RegisterBrokerRecord.BrokerEndpoint(
-                    l.name(), l.host(), l.port(), l.securityProtocol()))
+        .map(l ->
+            new RegisterBrokerRecord.BrokerEndpoint(
+                l.name(), l.host(), l.port(), l.securityProtocol()))
         .toList();
   }
 
@@ -169,10 +167,9 @@ final class ClusterControl {
             epoch,
             endpoints(request),
             request.features().stream()
-                .map(
-                    f ->
-                        new RegisterBrokerRecord.BrokerFeature(
-                            f.name(), f.minSupportedVersion(), f.maxSupportedVersion()))
+                .map(f ->
+                    new RegisterBrokerRecord.BrokerFeature(
+                        f.name(), f.minSupportedVersion(), f.maxSupportedVersion()))
                 .toList(),
             request.rack(),
             amended == null || amended.fenced(),
@@ -195,10 +192,9 @@ final class ClusterControl {
     RegisterBrokerRecord broker = registration(request.brokerId());
     if (broker == null || broker.brokerEpoch() != request.brokerEpoch()) {
       // Even the refusal waits, because the record that ended this epoch may yet be lost.
-      writer.afterCommit(
-          error ->
-              done.accept(
-                  heartbeatError(error == ErrorCode.NONE ? ErrorCode.STALE_BROKER_EPOCH : error)));
+      writer.afterCommit(error ->
+          done.accept(
+              heartbeatError(error == ErrorCode.NONE ? ErrorCode.STALE_BROKER_EPOCH : error)));
       return;
     }
     Session session = touch(request.brokerId());
@@ -226,12 +222,11 @@ final class ClusterControl {
       replication.electMissingLeaders();
     }
     boolean fenced = writer.latest().cluster().broker(request.brokerId()) == null;
-    writer.afterCommit(
-        error ->
-            done.accept(
-                error == ErrorCode.NONE
-                    ? new BrokerHeartbeat.Response(0, error.code(), caughtUp, fenced, mayStop)
-                    : heartbeatError(error)));
+    writer.afterCommit(error ->
+        done.accept(
+            error == ErrorCode.NONE
+                ? new BrokerHeartbeat.Response(0, error.code(), caughtUp, fenced, mayStop)
+                : heartbeatError(error)));
   }
 
   static BrokerHeartbeat.Response heartbeatError(ErrorCode error) {
@@ -288,10 +283,9 @@ final class ClusterControl {
       session.shutdownOffset = writer.latest().offset();
     }
     return sessions.entrySet().stream()
-        .allMatch(
-            other ->
-                other.getValue().metadataOffset >= session.shutdownOffset
-                    || !Registrations.isActive(registration(other.getKey())));
+        .allMatch(other ->
+            other.getValue().metadataOffset >= session.shutdownOffset
+                || !Registrations.isActive(registration(other.getKey())));
   }
 
   /** Ends a broker's session, and fences it unless it is fenced already. */
@@ -358,16 +352,14 @@ final class ClusterControl {
             request.incarnationId(),
             request.zkMigrationReady(),
             request.listeners().stream()
-                .map(
-                    l ->
-                        new RegisterControllerRecord.ControllerEndpoint(
-                            l.name(), l.host(), l.port(), l.securityProtocol()))
+                .map(l ->
+                    new RegisterControllerRecord.ControllerEndpoint(
+                        l.name(), l.host(), l.port(), l.securityProtocol()))
                 .toList(),
             request.features().stream()
-                .map(
-                    f ->
-                        new RegisterControllerRecord.ControllerFeature(
-                            f.name(), f.minSupportedVersion(), f.maxSupportedVersion()))
+                .map(f ->
+                    new RegisterControllerRecord.ControllerFeature(
+                        f.name(), f.minSupportedVersion(), f.maxSupportedVersion()))
                 .toList());
     if (request.listeners().stream()
         .allMatch(listener -> Registrations.isProtocol(listener.securityProtocol()))) {

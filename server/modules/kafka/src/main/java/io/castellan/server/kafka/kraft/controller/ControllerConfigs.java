@@ -40,11 +40,10 @@ final class ControllerConfigs extends ImageConfigs {
 
   @Override
   public void read(ConfigEntity entity, BiConsumer<ErrorCode, VersionedConfig> done) {
-    lane.execute(
-        () -> {
-          VersionedConfig config = configOf(writer.latest().cluster(), entity);
-          writer.afterCommit(error -> done.accept(error, config));
-        });
+    lane.execute(() -> {
+      VersionedConfig config = configOf(writer.latest().cluster(), entity);
+      writer.afterCommit(error -> done.accept(error, config));
+    });
   }
 
   @Override

@@ -87,12 +87,11 @@ final class ControllerSecurity implements AclStore, TokenStore {
               Set<KafkaAclEntry> after =
                   new LinkedHashSet<>(updater.apply(new LinkedHashSet<>(before.values())));
               List<MetadataRecord> records = new ArrayList<>();
-              before.forEach(
-                  (id, entry) -> {
-                    if (!after.remove(entry)) {
-                      records.add(new RemoveAccessControlEntryRecord(id));
-                    }
-                  });
+              before.forEach((id, entry) -> {
+                if (!after.remove(entry)) {
+                  records.add(new RemoveAccessControlEntryRecord(id));
+                }
+              });
               after.forEach(
                   entry -> records.add(AclRecords.record(UuidGenerator.next(), pattern, entry)));
               write(
@@ -132,13 +131,12 @@ final class ControllerSecurity implements AclStore, TokenStore {
 
   @Override
   public void remove(String id, Consumer<ErrorCode> done) {
-    lane.execute(
-        () ->
-            writer.write(
-                writer.latest().tokens().containsKey(id)
-                    ? List.of(new RemoveDelegationTokenRecord(id))
-                    : List.of(),
-                done));
+    lane.execute(() ->
+        writer.write(
+            writer.latest().tokens().containsKey(id)
+                ? List.of(new RemoveDelegationTokenRecord(id))
+                : List.of(),
+            done));
   }
 
   private void write(List<MetadataRecord> records, long bytes, Consumer<ErrorCode> done) {

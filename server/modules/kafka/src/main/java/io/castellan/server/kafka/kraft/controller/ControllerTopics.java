@@ -182,12 +182,11 @@ final class ControllerTopics extends ImageTopics {
 
   @Override
   public void requestDeletion(String topic, Uuid id, Consumer<ErrorCode> done) {
-    lane.execute(
-        () -> {
-          TopicImage existing = writer.latest().cluster().topic(id);
-          writer.write(
-              existing == null ? List.of() : List.of(new RemoveTopicRecord(existing.id())), done);
-        });
+    lane.execute(() -> {
+      TopicImage existing = writer.latest().cluster().topic(id);
+      writer.write(
+          existing == null ? List.of() : List.of(new RemoveTopicRecord(existing.id())), done);
+    });
   }
 
   /** Reports an error once the state that it is about is committed. */

@@ -105,17 +105,15 @@ final class FeatureControl {
               Stream.of(ConfigEntity.ALL_BROKERS),
               image.cluster().configEntities().filter(ConfigEntity::isBroker))
           .distinct()
-          .forEach(
-              entity -> {
-                Map<String, String> after = new HashMap<>(image.cluster().config(entity));
-                if (entity.equals(ConfigEntity.ALL_BROKERS)) {
-                  after.putIfAbsent(ElectionConfig.MIN_ISR, Integer.toString(config.minIsr()));
-                } else {
-                  after.remove(ElectionConfig.MIN_ISR);
-                }
-                records.addAll(
-                    EntityConfigs.records(entity, image.cluster().config(entity), after));
-              });
+          .forEach(entity -> {
+            Map<String, String> after = new HashMap<>(image.cluster().config(entity));
+            if (entity.equals(ConfigEntity.ALL_BROKERS)) {
+              after.putIfAbsent(ElectionConfig.MIN_ISR, Integer.toString(config.minIsr()));
+            } else {
+              after.remove(ElectionConfig.MIN_ISR);
+            }
+            records.addAll(EntityConfigs.records(entity, image.cluster().config(entity), after));
+          });
     }
     return records;
   }
@@ -186,12 +184,11 @@ final class FeatureControl {
     image.brokers().forEach((id, broker) -> nodes.put("Broker " + id, KraftFeatures.of(broker)));
     image
         .controllers()
-        .forEach(
-            (id, controller) -> {
-              if (id != config.nodeId()) {
-                nodes.put("Controller " + id, KraftFeatures.of(controller));
-              }
-            });
+        .forEach((id, controller) -> {
+          if (id != config.nodeId()) {
+            nodes.put("Controller " + id, KraftFeatures.of(controller));
+          }
+        });
     for (Map.Entry<String, Map<String, FeatureRange>> node : nodes.entrySet()) {
       FeatureRange range = KraftFeatures.rangeOf(node.getValue(), feature);
       if (!range.contains(level)) {

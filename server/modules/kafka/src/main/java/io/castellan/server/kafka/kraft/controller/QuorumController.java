@@ -355,10 +355,9 @@ public final class QuorumController implements ControllerAccess {
                     error.code().code(),
                     error.message(),
                     updates.stream()
-                        .map(
-                            update ->
-                                new UpdateFeatures.Response.UpdatableFeatureResult(
-                                    update.feature(), error.code().code(), error.message()))
+                        .map(update ->
+                            new UpdateFeatures.Response.UpdatableFeatureResult(
+                                update.feature(), error.code().code(), error.message()))
                         .toList())));
   }
 

@@ -67,10 +67,9 @@ final class RegistrationCheck {
     Map<String, FeatureRange> supported = new HashMap<>();
     request
         .features()
-        .forEach(
-            f ->
-                supported.put(
-                    f.name(), new FeatureRange(f.minSupportedVersion(), f.maxSupportedVersion())));
+        .forEach(f ->
+            supported.put(
+                f.name(), new FeatureRange(f.minSupportedVersion(), f.maxSupportedVersion())));
     if (!supported.containsKey(MetadataVersion.FEATURE_NAME)) {
       return invalid("its features lack " + MetadataVersion.FEATURE_NAME);
     }

@@ -126,14 +126,13 @@ final class ReplicationControl implements ActiveController {
     }
     long eligible = elections.stream().filter(this::electsEligible).count();
     writer.append(records);
-    writer.afterCommit(
-        error -> {
-          if (error == ErrorCode.NONE) {
-            eligibleElections.add(eligible);
-            long micros = TimeUnit.NANOSECONDS.toMicros(clock.nanoTime() - startNanos);
-            elections.forEach(record -> stats.onElected(micros, record.leaderRecoveryState() > 0));
-          }
-        });
+    writer.afterCommit(error -> {
+      if (error == ErrorCode.NONE) {
+        eligibleElections.add(eligible);
+        long micros = TimeUnit.NANOSECONDS.toMicros(clock.nanoTime() - startNanos);
+        elections.forEach(record -> stats.onElected(micros, record.leaderRecoveryState() > 0));
+      }
+    });
   }
 
   private boolean electsEligible(PartitionChangeRecord record) {
@@ -218,10 +217,9 @@ final class ReplicationControl implements ActiveController {
     Set<Integer> stopping = own != null && own.inControlledShutdown() ? Set.of(nodeId) : Set.of();
     Map<StalledControllerOperation.Cause, List<TopicPartition>> found = new HashMap<>();
     for (TopicPartition id :
-        partitions(
-            partition ->
-                partition.leader() == PartitionImage.NO_LEADER
-                    || partition.assignment().isBeingReassigned())) {
+        partitions(partition ->
+            partition.leader() == PartitionImage.NO_LEADER
+                || partition.assignment().isBeingReassigned())) {
       StalledControllerOperation.Cause cause = requireNonNull(change(id)).waitingFor();
       if (!stopping.containsAll(cause.brokers())) {
         found.computeIfAbsent(cause, any -> new ArrayList<>()).add(id);
@@ -236,11 +234,10 @@ final class ReplicationControl implements ActiveController {
 
   private List<TopicPartition> partitions(Predicate<PartitionImage> selected) {
     return writer.latest().cluster().topics().values().stream()
-        .flatMap(
-            topic ->
-                topic.partitions().stream()
-                    .filter(selected)
-                    .map(partition -> new TopicPartition(topic.name(), partition.partition())))
+        .flatMap(topic ->
+            topic.partitions().stream()
+                .filter(selected)
+                .map(partition -> new TopicPartition(topic.name(), partition.partition())))
         .toList();
   }
 
@@ -282,13 +279,10 @@ final class ReplicationControl implements ActiveController {
     // The response describes the state that these changes led to. By the time they are committed,
     // the latest image may include later changes that are not.
     ClusterImage after = writer.latest().cluster();
-    writer.afterCommit(
-        outcome ->
-            errors.forEach(
-                (request, error) ->
-                    done.accept(
-                        request,
-                        isrResult(after, request, outcome == ErrorCode.NONE ? error : outcome))));
+    writer.afterCommit(outcome ->
+        errors.forEach((request, error) ->
+            done.accept(
+                request, isrResult(after, request, outcome == ErrorCode.NONE ? error : outcome))));
   }
 
   private ErrorCode alterIsr(IsrChangeRequest request, List<MetadataRecord> records) {
@@ -383,16 +377,12 @@ final class ReplicationControl implements ActiveController {
         type == ElectionType.PREFERRED
             ? ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE
             : ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE;
-    results.replaceAll(
-        (id, error) ->
-            error != ErrorCode.NONE || isElected(type, requireNonNull(find(id)))
-                ? error
-                : unavailable);
-    writer.afterCommit(
-        outcome -> {
-          results.replaceAll((id, error) -> outcome == ErrorCode.NONE ? error : outcome);
-          done.accept(results);
-        });
+    results.replaceAll((id, error) ->
+        error != ErrorCode.NONE || isElected(type, requireNonNull(find(id))) ? error : unavailable);
+    writer.afterCommit(outcome -> {
+      results.replaceAll((id, error) -> outcome == ErrorCode.NONE ? error : outcome);
+      done.accept(results);
+    });
   }
 
   private static boolean isElected(ElectionType type, PartitionImage partition) {
@@ -501,32 +491,29 @@ final class ReplicationControl implements ActiveController {
           new AssignReplicasToDirs.Response.DirectoryData(
               directory.id(),
               directory.topics().stream()
-                  .map(
-                      topic ->
-                          new AssignReplicasToDirs.Response.TopicData(
-                              topic.topicId(),
-                              topic.partitions().stream()
-                                  .map(
-                                      partition ->
-                                          new AssignReplicasToDirs.Response.PartitionData(
+                  .map(topic ->
+                      new AssignReplicasToDirs.Response.TopicData(
+                          topic.topicId(),
+                          topic.partitions().stream()
+                              .map(partition ->
+                                  new AssignReplicasToDirs.Response.PartitionData(
+                                      partition.partitionIndex(),
+                                      assignDirectory(
+                                              request.brokerId(),
+                                              directory.id(),
+                                              topic.topicId(),
                                               partition.partitionIndex(),
-                                              assignDirectory(
-                                                      request.brokerId(),
-                                                      directory.id(),
-                                                      topic.topicId(),
-                                                      partition.partitionIndex(),
-                                                      seen,
-                                                      records)
-                                                  .code()))
-                                  .toList()))
+                                              seen,
+                                              records)
+                                          .code()))
+                              .toList()))
                   .toList()));
       append(records);
     }
-    writer.afterCommit(
-        error ->
-            done.accept(
-                new AssignReplicasToDirs.Response(
-                    0, error.code(), error == ErrorCode.NONE ? results : List.of())));
+    writer.afterCommit(error ->
+        done.accept(
+            new AssignReplicasToDirs.Response(
+                0, error.code(), error == ErrorCode.NONE ? results : List.of())));
   }
 
   private ErrorCode assignDirectory(

@@ -108,14 +108,13 @@ public final class AclImage {
       }
       ShardedImmutableMap.Editor<ResourcePattern, Map<Uuid, KafkaAclEntry>> byPattern =
           base.byPattern.edit();
-      edited.forEach(
-          (pattern, entries) -> {
-            if (entries.isEmpty()) {
-              byPattern.remove(pattern);
-            } else {
-              byPattern.put(pattern, Map.copyOf(entries));
-            }
-          });
+      edited.forEach((pattern, entries) -> {
+        if (entries.isEmpty()) {
+          byPattern.remove(pattern);
+        } else {
+          byPattern.put(pattern, Map.copyOf(entries));
+        }
+      });
       return new AclImage(byPattern.build(), patternsById.build(), bytes);
     }
   }

@@ -116,10 +116,9 @@ public final class EntityConfigs {
     Map<String, String> parts = new HashMap<>();
     record
         .entity()
-        .forEach(
-            part ->
-                parts.put(
-                    part.entityType(), requireNonNullElse(part.entityName(), QuotaEntity.DEFAULT)));
+        .forEach(part ->
+            parts.put(
+                part.entityType(), requireNonNullElse(part.entityName(), QuotaEntity.DEFAULT)));
     QuotaEntity entity =
         new QuotaEntity(
             parts.remove(ClientQuotaEntityFilter.USER),

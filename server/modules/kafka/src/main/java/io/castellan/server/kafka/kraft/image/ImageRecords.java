@@ -34,21 +34,17 @@ public final class ImageRecords {
             image
                 .cluster()
                 .configEntities()
-                .flatMap(
-                    entity ->
-                        EntityConfigs.records(entity, Map.of(), image.cluster().config(entity))
-                            .stream()),
+                .flatMap(entity ->
+                    EntityConfigs.records(entity, Map.of(), image.cluster().config(entity))
+                        .stream()),
             image.nextProducerId() == 0
                 ? Stream.empty()
                 : Stream.of(new ProducerIdsRecord(-1, -1, image.nextProducerId())),
             image.acls().byPattern().entrySet().stream()
-                .flatMap(
-                    acls ->
-                        acls.getValue().entrySet().stream()
-                            .map(
-                                acl ->
-                                    AclRecords.record(
-                                        acl.getKey(), acls.getKey(), acl.getValue()))),
+                .flatMap(acls ->
+                    acls.getValue().entrySet().stream()
+                        .map(
+                            acl -> AclRecords.record(acl.getKey(), acls.getKey(), acl.getValue()))),
             image.tokens().values().stream().map(TokenRecords::record));
     // Unlike flatMap, concat does not buffer a whole part when it is iterated.
     return parts.stream().reduce(Stream::concat).orElseThrow();
@@ -58,12 +54,11 @@ public final class ImageRecords {
     List<MetadataRecord> records = new ArrayList<>();
     records.add(new FeatureLevelRecord(MetadataVersion.FEATURE_NAME, image.version().level()));
     new TreeMap<>(image.cluster().features().levels())
-        .forEach(
-            (name, level) -> {
-              if (!name.equals(MetadataVersion.FEATURE_NAME)) {
-                records.add(new FeatureLevelRecord(name, level.shortValue()));
-              }
-            });
+        .forEach((name, level) -> {
+          if (!name.equals(MetadataVersion.FEATURE_NAME)) {
+            records.add(new FeatureLevelRecord(name, level.shortValue()));
+          }
+        });
     if (image.migrationState() != 0) {
       records.add(new ZkMigrationStateRecord(image.migrationState()));
     }

@@ -40,10 +40,9 @@ public final class KraftFeatures {
     Map<String, FeatureRange> ranges = new HashMap<>();
     broker
         .features()
-        .forEach(
-            f ->
-                ranges.put(
-                    f.name(), new FeatureRange(f.minSupportedVersion(), f.maxSupportedVersion())));
+        .forEach(f ->
+            ranges.put(
+                f.name(), new FeatureRange(f.minSupportedVersion(), f.maxSupportedVersion())));
     return ranges;
   }
 
@@ -51,10 +50,9 @@ public final class KraftFeatures {
     Map<String, FeatureRange> ranges = new HashMap<>();
     controller
         .features()
-        .forEach(
-            f ->
-                ranges.put(
-                    f.name(), new FeatureRange(f.minSupportedVersion(), f.maxSupportedVersion())));
+        .forEach(f ->
+            ranges.put(
+                f.name(), new FeatureRange(f.minSupportedVersion(), f.maxSupportedVersion())));
     return ranges;
   }
 }

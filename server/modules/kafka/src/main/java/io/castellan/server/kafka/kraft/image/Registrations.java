@@ -34,10 +34,9 @@ public final class Registrations {
         broker.brokerId(),
         broker.brokerEpoch(),
         broker.endPoints().stream()
-            .map(
-                e ->
-                    new BrokerEndpoint(
-                        e.name(), PROTOCOLS.get(e.securityProtocol()), e.host(), e.port()))
+            .map(e ->
+                new BrokerEndpoint(
+                    e.name(), PROTOCOLS.get(e.securityProtocol()), e.host(), e.port()))
             .toList(),
         broker.rack());
   }

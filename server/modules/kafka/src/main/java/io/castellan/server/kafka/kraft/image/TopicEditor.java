@@ -233,10 +233,9 @@ final class TopicEditor {
   void publish(ClusterMetadataDelta delta) {
     // Removals come first: the delta is keyed by name, and a new topic may reuse a removed one's.
     removed.values().forEach(delta::removeTopic);
-    drafts.forEach(
-        (id, topic) ->
-            delta.putTopic(
-                new TopicImage(
-                    topic.name, id, topic.partitions.stream().filter(Objects::nonNull).toList())));
+    drafts.forEach((id, topic) ->
+        delta.putTopic(
+            new TopicImage(
+                topic.name, id, topic.partitions.stream().filter(Objects::nonNull).toList())));
   }
 }

@@ -57,9 +57,8 @@ public final class OffsetCheckpointFile {
 
   void write(Map<TopicPartition, Long> offsets, boolean withChecksum) {
     List<String> lines = new ArrayList<>(offsets.size());
-    offsets.forEach(
-        (partition, offset) ->
-            lines.add(partition.topic() + " " + partition.partition() + " " + offset));
+    offsets.forEach((partition, offset) ->
+        lines.add(partition.topic() + " " + partition.partition() + " " + offset));
     if (withChecksum && !lines.isEmpty()) {
       lines.add(checksumOf(lines));
     }

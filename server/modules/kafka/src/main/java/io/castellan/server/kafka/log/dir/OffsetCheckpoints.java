@@ -358,11 +358,10 @@ public final class OffsetCheckpoints {
         known.add(name.substring(0, name.lastIndexOf('.')));
       }
     }
-    offsets.forEach(
-        (partition, offset) -> {
-          if (offset > 0 && !known.contains(partition.toString())) {
-            missingLogs.put(partition, offset);
-          }
-        });
+    offsets.forEach((partition, offset) -> {
+      if (offset > 0 && !known.contains(partition.toString())) {
+        missingLogs.put(partition, offset);
+      }
+    });
   }
 }

@@ -71,14 +71,13 @@ public final class OffsetIndex extends SparseIndex {
     // The search ends on the last index entry for which this predicate is true. Saving each match's
     // position here avoids reading that entry from the file again.
     int[] position = {0};
-    floor(
-        (block, start) -> {
-          if (block.getInt(start) > relative) {
-            return false;
-          }
-          position[0] = block.getInt(start + 4);
-          return true;
-        });
+    floor((block, start) -> {
+      if (block.getInt(start) > relative) {
+        return false;
+      }
+      position[0] = block.getInt(start + 4);
+      return true;
+    });
     return position[0];
   }
 

@@ -114,11 +114,10 @@ public final class OpenSegmentCache {
    */
   void requestRepair(Path directory) {
     if (pendingRepairs.add(directory)) {
-      lane.execute(
-          () -> {
-            pendingRepairs.remove(directory);
-            repair.accept(directory);
-          });
+      lane.execute(() -> {
+        pendingRepairs.remove(directory);
+        repair.accept(directory);
+      });
     }
   }
 

@@ -7,9 +7,9 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,10 +23,10 @@ import org.slf4j.LoggerFactory;
  * Asks the kernel whether a byte range of a file is in the page cache, with mincore(2).
  * Thread-safe.
  *
- * <p>Java exposes mincore only as {@link MemorySegment#isLoaded}, so each query maps the range
- * and unmaps it before returning. No mapping keeps a deleted file's disk space or counts against
- * {@code vm.max_map_count}. The mapped memory is never accessed, so a query reads nothing from disk
- * and a concurrent truncation cannot raise SIGBUS.
+ * <p>Java exposes mincore only as {@link MemorySegment#isLoaded}, so each query maps the range and
+ * unmaps it before returning. No mapping keeps a deleted file's disk space or counts against {@code
+ * vm.max_map_count}. The mapped memory is never accessed, so a query reads nothing from disk and a
+ * concurrent truncation cannot raise SIGBUS.
  */
 final class PageCacheResidencyChecker {
   private static final Logger log = LoggerFactory.getLogger(PageCacheResidencyChecker.class);

@@ -71,13 +71,12 @@ public record BrokerRun(long number, Map<String, Entry> directories) {
 
   public Map<String, String> fields() {
     Map<String, String> fields = new TreeMap<>(Map.of("number", Long.toString(number)));
-    directories.forEach(
-        (id, entry) -> {
-          fields.put(id + ".number", Long.toString(entry.number));
-          fields.put(id + ".digest", entry.digest);
-          fields.put(id + ".stand-in", Boolean.toString(entry.waitedForDisk));
-          fields.put(id + ".awaited", Boolean.toString(entry.lackedInSyncLog));
-        });
+    directories.forEach((id, entry) -> {
+      fields.put(id + ".number", Long.toString(entry.number));
+      fields.put(id + ".digest", entry.digest);
+      fields.put(id + ".stand-in", Boolean.toString(entry.waitedForDisk));
+      fields.put(id + ".awaited", Boolean.toString(entry.lackedInSyncLog));
+    });
     return fields;
   }
 

@@ -188,28 +188,27 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
     }
 
     boolean isMetadataOlder = isMetadataOlder();
-    replicas.forEach(
-        (partition, replica) -> {
-          String found = replica.found;
-          boolean mayLackRecords;
-          if (found == null) {
-            mayLackRecords = isAbsentFromBackup(replica, disks);
-            // Older metadata may not know that the replica has moved to another broker.
-            boolean mayHaveMoved = isMetadataOlder && isReplicated(replica);
-            if (mayBeOnMissing(replica, disks) || mayLackRecords || mayHaveMoved) {
-              verdict.lost.add(partition);
-            }
-          } else if (isSuperseded(replica, disks)) {
-            verdict.outdated.add(found);
-            // Without a record, it may be a complete copy of the directory that is missing.
-            mayLackRecords = hasRecord(found);
-          } else {
-            mayLackRecords = disks.restored.contains(found);
-          }
-          if (mayLackRecords && couldLeadFirst(replica)) {
-            verdict.logsOlder.add(partition);
-          }
-        });
+    replicas.forEach((partition, replica) -> {
+      String found = replica.found;
+      boolean mayLackRecords;
+      if (found == null) {
+        mayLackRecords = isAbsentFromBackup(replica, disks);
+        // Older metadata may not know that the replica has moved to another broker.
+        boolean mayHaveMoved = isMetadataOlder && isReplicated(replica);
+        if (mayBeOnMissing(replica, disks) || mayLackRecords || mayHaveMoved) {
+          verdict.lost.add(partition);
+        }
+      } else if (isSuperseded(replica, disks)) {
+        verdict.outdated.add(found);
+        // Without a record, it may be a complete copy of the directory that is missing.
+        mayLackRecords = hasRecord(found);
+      } else {
+        mayLackRecords = disks.restored.contains(found);
+      }
+      if (mayLackRecords && couldLeadFirst(replica)) {
+        verdict.logsOlder.add(partition);
+      }
+    });
     return verdict;
   }
 
@@ -328,13 +327,12 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
       String retention) {
     Content content = contentOf(directory, contents);
     return content.logs.entrySet().stream()
-        .filter(
-            log -> {
-              Replica replica = replicas.get(log.getKey());
-              return isUnknown(log.getValue(), replica)
-                  || hasOtherRetention(directory, retention)
-                  || (isReplicated(requireNonNull(replica)) && hasStaleIsrs(directory, content));
-            })
+        .filter(log -> {
+          Replica replica = replicas.get(log.getKey());
+          return isUnknown(log.getValue(), replica)
+              || hasOtherRetention(directory, retention)
+              || (isReplicated(requireNonNull(replica)) && hasStaleIsrs(directory, content));
+        })
         .map(Map.Entry::getKey)
         .toList();
   }

@@ -131,11 +131,10 @@ public final class CruiseControlReporter implements AutoCloseable {
         settings.topic(),
         settings.intervalMs());
     lane.start();
-    lane.executeOnLaneThread(
-        () -> {
-          scheduleReport(new RawMetricSampler(registry, brokerId, lane.clock(), this::cores));
-          createTopic();
-        });
+    lane.executeOnLaneThread(() -> {
+      scheduleReport(new RawMetricSampler(registry, brokerId, lane.clock(), this::cores));
+      createTopic();
+    });
   }
 
   private double cores() {

@@ -74,13 +74,12 @@ final class RawMetricSampler {
     Duration cpu = ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO);
     count(CPU_UTIL, null, cpu.toNanos() / NANOS_PER_SECOND);
     registry.sets().forEach(this::read);
-    counts.forEach(
-        (counter, count) -> {
-          double last = before.getOrDefault(counter, 0.0);
-          // A topic's count starts again when the topic returns to this broker.
-          double rate = (count < last && counter.topic != null ? count : count - last) / seconds;
-          add(counter.type, counter.topic, -1, bounded(counter.type, Math.max(0, rate)));
-        });
+    counts.forEach((counter, count) -> {
+      double last = before.getOrDefault(counter, 0.0);
+      // A topic's count starts again when the topic returns to this broker.
+      double rate = (count < last && counter.topic != null ? count : count - last) / seconds;
+      add(counter.type, counter.topic, -1, bounded(counter.type, Math.max(0, rate)));
+    });
     List<RawMetric> sample = List.copyOf(metrics);
     metrics.clear();
     return sample;

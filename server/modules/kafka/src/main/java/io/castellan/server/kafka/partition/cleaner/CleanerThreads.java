@@ -112,27 +112,26 @@ final class CleanerThreads implements AutoCloseable {
       Throttler throttler) {
     // Do not leave this to the manager's lane, which may be blocked reading from another disk.
     manager.onCompactionEnded(logToClean.partition());
-    managerLane.execute(
-        () -> {
-          activeCompactions--;
-          manager.release(logToClean.partition());
-          LogDirectory directory = outcome.directory();
-          if (outcome.failure() != null) {
-            manager.markUncleanable(logToClean.partition(), outcome.failure());
-          } else if (directory != null) {
-            stats.runs.increment();
-            stats.lastCompaction =
-                new LogCleanerStats.Compaction(
-                    outcome.durationMs(), logToClean.range().overdueMs(), outcome.retainedRatio());
-            onCleaned.accept(directory);
-          } else {
-            manager.backOff(logToClean.partition(), config.backoffMs());
-          }
-          if (throttler.isStopped() && activeCompactions == 0) {
-            onIdle.run();
-          }
-          findWork(lane, resources, throttler);
-        });
+    managerLane.execute(() -> {
+      activeCompactions--;
+      manager.release(logToClean.partition());
+      LogDirectory directory = outcome.directory();
+      if (outcome.failure() != null) {
+        manager.markUncleanable(logToClean.partition(), outcome.failure());
+      } else if (directory != null) {
+        stats.runs.increment();
+        stats.lastCompaction =
+            new LogCleanerStats.Compaction(
+                outcome.durationMs(), logToClean.range().overdueMs(), outcome.retainedRatio());
+        onCleaned.accept(directory);
+      } else {
+        manager.backOff(logToClean.partition(), config.backoffMs());
+      }
+      if (throttler.isStopped() && activeCompactions == 0) {
+        onIdle.run();
+      }
+      findWork(lane, resources, throttler);
+    });
   }
 
   private void onBytes(Throttler throttler, int count) {
@@ -148,14 +147,13 @@ final class CleanerThreads implements AutoCloseable {
    */
   void stopAsync(Runnable idle) {
     throttlers.forEach(Throttler::stop);
-    managerLane.execute(
-        () -> {
-          if (activeCompactions == 0) {
-            idle.run();
-          } else {
-            onIdle = idle;
-          }
-        });
+    managerLane.execute(() -> {
+      if (activeCompactions == 0) {
+        idle.run();
+      } else {
+        onIdle = idle;
+      }
+    });
   }
 
   /** Aborts running compactions and stops the lanes. */

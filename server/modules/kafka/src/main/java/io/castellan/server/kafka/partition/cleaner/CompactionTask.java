@@ -125,18 +125,17 @@ public final class CompactionTask {
   }
 
   private void compact() {
-    runStep(
-        () -> {
-          LogCompactionPass started =
-              LogCompactionPass.begin(
-                  source,
-                  partition.config(),
-                  logToClean.range(),
-                  resources,
-                  lane.clock().wallClockMs());
-          compaction = started;
-          runOnLogLane(PartitionLog::lastRecords, producers -> cleanNext(started, producers));
-        });
+    runStep(() -> {
+      LogCompactionPass started =
+          LogCompactionPass.begin(
+              source,
+              partition.config(),
+              logToClean.range(),
+              resources,
+              lane.clock().wallClockMs());
+      compaction = started;
+      runOnLogLane(PartitionLog::lastRecords, producers -> cleanNext(started, producers));
+    });
   }
 
   private void cleanNext(
@@ -145,20 +144,19 @@ public final class CompactionTask {
       finish(Outcome.ABORTED);
       return;
     }
-    runStep(
-        () -> {
-          if (!running.hasNext()) {
-            runOnLogLane(
-                partitionLog -> partitionLog.onCleaned(running),
-                clean -> onCleanerOffsetUpdated(Boolean.TRUE.equals(clean)));
-            return;
-          }
-          CompactedSegmentSwap cleaned = running.cleanNext(producers);
-          swapState = SwapState.NOT_STARTED;
-          runOnLogLane(
-              partitionLog -> replace(partitionLog, cleaned),
-              next -> onReplaced(running, cleaned, next));
-        });
+    runStep(() -> {
+      if (!running.hasNext()) {
+        runOnLogLane(
+            partitionLog -> partitionLog.onCleaned(running),
+            clean -> onCleanerOffsetUpdated(Boolean.TRUE.equals(clean)));
+        return;
+      }
+      CompactedSegmentSwap cleaned = running.cleanNext(producers);
+      swapState = SwapState.NOT_STARTED;
+      runOnLogLane(
+          partitionLog -> replace(partitionLog, cleaned),
+          next -> onReplaced(running, cleaned, next));
+    });
   }
 
   /**
@@ -182,23 +180,22 @@ public final class CompactionTask {
       LogCompactionPass running,
       CompactedSegmentSwap cleaned,
       @Nullable Map<Long, ProducerLastOffsetAndEpoch> producers) {
-    runStep(
-        () -> {
-          if (producers == null && swapState == SwapState.STARTED) {
-            // Replacing the original segments failed midway, so the compacted segment may be the
-            // only copy of their records. Keep it; the next startup completes the replacement.
-            throw new LogCleaningAbortedException();
-          } else if (producers == null) {
-            cleaned.discard();
-          } else {
-            bytesBefore += cleaned.sourceBytes();
-            bytesAfter += cleaned.bytes();
-            // Fsync the log's directory on the cleaner lane, so that appends do not wait for the
-            // fsync.
-            DurableFileOps.fsyncDirectory(source.directory());
-          }
-          cleanNext(running, producers);
-        });
+    runStep(() -> {
+      if (producers == null && swapState == SwapState.STARTED) {
+        // Replacing the original segments failed midway, so the compacted segment may be the
+        // only copy of their records. Keep it; the next startup completes the replacement.
+        throw new LogCleaningAbortedException();
+      } else if (producers == null) {
+        cleaned.discard();
+      } else {
+        bytesBefore += cleaned.sourceBytes();
+        bytesAfter += cleaned.bytes();
+        // Fsync the log's directory on the cleaner lane, so that appends do not wait for the
+        // fsync.
+        DurableFileOps.fsyncDirectory(source.directory());
+      }
+      cleanNext(running, producers);
+    });
   }
 
   private void onCleanerOffsetUpdated(boolean updated) {
@@ -230,12 +227,11 @@ public final class CompactionTask {
       Function<PartitionLog, @Nullable T> work, Consumer<@Nullable T> callback) {
     partition
         .executor()
-        .execute(
-            () -> {
-              Holder<T> result = new Holder<>();
-              partition.runMaintenance(partitionLog -> result.value = work.apply(partitionLog));
-              lane.execute(() -> callback.accept(result.value));
-            });
+        .execute(() -> {
+          Holder<T> result = new Holder<>();
+          partition.runMaintenance(partitionLog -> result.value = work.apply(partitionLog));
+          lane.execute(() -> callback.accept(result.value));
+        });
   }
 
   /**

@@ -138,14 +138,13 @@ public final class LogCleaner implements AutoCloseable {
    * directory. Thread-safe.
    */
   public void probeDisksEvery(long intervalMs) {
-    lane.execute(
-        () ->
-            lane.schedule(
-                intervalMs,
-                () -> {
-                  inProgress.forEach(this::probeDisk);
-                  probeDisksEvery(intervalMs);
-                }));
+    lane.execute(() ->
+        lane.schedule(
+            intervalMs,
+            () -> {
+              inProgress.forEach(this::probeDisk);
+              probeDisksEvery(intervalMs);
+            }));
   }
 
   private void probeDisk(TopicPartition topicPartition) {

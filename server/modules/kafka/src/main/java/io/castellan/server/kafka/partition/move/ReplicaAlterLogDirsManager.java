@@ -181,11 +181,10 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
       Partition partition = move.partition();
       partition
           .executor()
-          .execute(
-              () -> {
-                partition.onMoveStarted(move);
-                move.copyLane().execute(() -> runStep(move, () -> open(move)));
-              });
+          .execute(() -> {
+            partition.onMoveStarted(move);
+            move.copyLane().execute(() -> runStep(move, () -> open(move)));
+          });
     }
   }
 

@@ -63,9 +63,8 @@ public record QuorumMembership(int kraftVersion, VoterSet voters) {
         voter.id(),
         voter.key().directoryId(),
         voter.endpoints().entrySet().stream()
-            .map(
-                e ->
-                    new VotersRecord.Endpoint(e.getKey(), e.getValue().host(), e.getValue().port()))
+            .map(e ->
+                new VotersRecord.Endpoint(e.getKey(), e.getValue().host(), e.getValue().port()))
             .toList(),
         new VotersRecord.KRaftVersionFeature(
             (short) voter.minKraftVersion(), (short) voter.maxKraftVersion()));

@@ -257,13 +257,12 @@ final class RaftLeader {
 
   /** Fails what is waiting, after the node has stopped leading. */
   void close() {
-    held.forEach(
-        fetch ->
-            fetch.responder.accept(
-                node.error(
-                    fetch.request.epoch() < node.epoch()
-                        ? ErrorCode.FENCED_LEADER_EPOCH
-                        : ErrorCode.NOT_LEADER_OR_FOLLOWER)));
+    held.forEach(fetch ->
+        fetch.responder.accept(
+            node.error(
+                fetch.request.epoch() < node.epoch()
+                    ? ErrorCode.FENCED_LEADER_EPOCH
+                    : ErrorCode.NOT_LEADER_OR_FOLLOWER)));
     held.clear();
     voterChanges.close();
   }

@@ -128,12 +128,11 @@ final class ReplicaProgress {
   /** Returns the voters that have not fetched in this epoch, or not for some time. */
   List<Voter> silentVoters(long silenceMs) {
     return node.otherVoters().stream()
-        .filter(
-            voter -> {
-              Replica replica = voters.get(voter.id());
-              return replica != null
-                  && (replica.fetchMs < 0 || node.nowMs - replica.contactMs >= silenceMs);
-            })
+        .filter(voter -> {
+          Replica replica = voters.get(voter.id());
+          return replica != null
+              && (replica.fetchMs < 0 || node.nowMs - replica.contactMs >= silenceMs);
+        })
         .toList();
   }
 

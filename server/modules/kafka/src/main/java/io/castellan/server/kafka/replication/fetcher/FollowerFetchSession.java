@@ -186,9 +186,8 @@ final class FollowerFetchSession {
           .add(partitionOf.apply(entry));
     }
     List<T> result = new ArrayList<>(topics.size());
-    topics.forEach(
-        (topic, topicPartitions) ->
-            result.add(topicOf.of(topic.name(), topic.id(), topicPartitions)));
+    topics.forEach((topic, topicPartitions) ->
+        result.add(topicOf.of(topic.name(), topic.id(), topicPartitions)));
     return result;
   }
 

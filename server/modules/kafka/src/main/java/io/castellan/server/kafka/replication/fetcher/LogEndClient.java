@@ -96,14 +96,13 @@ public final class LogEndClient implements LogEndLookup {
             KafkaCall.of(request, OffsetForLeaderEpoch.Response.class).since(FIRST_WITH_REPLICA_ID))
         .whenComplete((response, failure) -> onOutcome(broker, failure))
         .thenApply(response -> response.topics().get(0).partitions().get(0))
-        .thenCompose(
-            end ->
-                end.errorCode() == ErrorCode.NONE.code() || end.errorCode() == DAMAGED
-                    ? CompletableFuture.completedFuture(
-                        new FollowerLog(
-                            new LeaderEpochEndOffset(end.leaderEpoch(), end.endOffset()),
-                            end.errorCode() == DAMAGED))
-                    : CompletableFuture.failedFuture(
-                        new IOException(ErrorCode.forCode(end.errorCode()).name())));
+        .thenCompose(end ->
+            end.errorCode() == ErrorCode.NONE.code() || end.errorCode() == DAMAGED
+                ? CompletableFuture.completedFuture(
+                    new FollowerLog(
+                        new LeaderEpochEndOffset(end.leaderEpoch(), end.endOffset()),
+                        end.errorCode() == DAMAGED))
+                : CompletableFuture.failedFuture(
+                    new IOException(ErrorCode.forCode(end.errorCode()).name())));
   }
 }

@@ -122,18 +122,17 @@ final class ReplicaFetcher {
    * it was already added with a newer epoch.
    */
   void add(FollowerHandle partition) {
-    loop.execute(
-        () -> {
-          if (closed || !partition.isCurrent()) {
-            return;
-          }
-          PartitionFetchState fetchState = new PartitionFetchState(partition);
-          PartitionFetchState previous = partitions.put(partition.topicPartition(), fetchState);
-          if (previous != null) {
-            needOffsetLookup.remove(previous);
-          }
-          runOnPartition(fetchState, partition::resume);
-        });
+    loop.execute(() -> {
+      if (closed || !partition.isCurrent()) {
+        return;
+      }
+      PartitionFetchState fetchState = new PartitionFetchState(partition);
+      PartitionFetchState previous = partitions.put(partition.topicPartition(), fetchState);
+      if (previous != null) {
+        needOffsetLookup.remove(previous);
+      }
+      runOnPartition(fetchState, partition::resume);
+    });
   }
 
   /**
@@ -152,20 +151,19 @@ final class ReplicaFetcher {
    * @param consumer receives each removed partition and resumes it from its log end offset
    */
   void transferPartitions(Predicate<FollowerHandle> filter, Consumer<FollowerHandle> consumer) {
-    loop.execute(
-        () -> {
-          List<PartitionFetchState> moved =
-              partitions.values().stream()
-                  .filter(fetchState -> filter.test(fetchState.partition()))
-                  .toList();
-          for (PartitionFetchState fetchState : moved) {
-            partitions.remove(fetchState.partition().topicPartition());
-            session.remove(fetchState.partition().topicPartition());
-            needOffsetLookup.remove(fetchState);
-            consumer.accept(fetchState.partition());
-          }
-          maybeSendRequest();
-        });
+    loop.execute(() -> {
+      List<PartitionFetchState> moved =
+          partitions.values().stream()
+              .filter(fetchState -> filter.test(fetchState.partition()))
+              .toList();
+      for (PartitionFetchState fetchState : moved) {
+        partitions.remove(fetchState.partition().topicPartition());
+        session.remove(fetchState.partition().topicPartition());
+        needOffsetLookup.remove(fetchState);
+        consumer.accept(fetchState.partition());
+      }
+      maybeSendRequest();
+    });
   }
 
   /**
@@ -174,12 +172,11 @@ final class ReplicaFetcher {
    * @return a future that completes once no more responses will be passed to partitions
    */
   Future<?> close() {
-    return loop.submit(
-        () -> {
-          closed = true;
-          partitions.clear();
-          disconnect();
-        });
+    return loop.submit(() -> {
+      closed = true;
+      partitions.clear();
+      disconnect();
+    });
   }
 
   private void disconnect() {
@@ -199,14 +196,13 @@ final class ReplicaFetcher {
     fetchState.clearPendingRequest();
     needOffsetLookup.remove(fetchState);
     partitionsInProgress++;
-    step.accept(
-        next -> {
-          if (loop.inEventLoop()) {
-            onPartitionReady(fetchState, next);
-          } else {
-            loop.execute(() -> onPartitionReady(fetchState, next));
-          }
-        });
+    step.accept(next -> {
+      if (loop.inEventLoop()) {
+        onPartitionReady(fetchState, next);
+      } else {
+        loop.execute(() -> onPartitionReady(fetchState, next));
+      }
+    });
   }
 
   private void onPartitionReady(PartitionFetchState fetchState, NextReplicaFetcherStep next) {
@@ -342,10 +338,9 @@ final class ReplicaFetcher {
     List<PartitionFetchState> needEndOffset =
         select(fetchState -> fetchState.isOutOfRange() && fetchState.leaderEndOffset() < 0);
     List<PartitionFetchState> needStartOffset =
-        select(
-            fetchState ->
-                fetchState.asksForLogStart()
-                    || (fetchState.isOutOfRange() && fetchState.leaderEndOffset() >= 0));
+        select(fetchState ->
+            fetchState.asksForLogStart()
+                || (fetchState.isOutOfRange() && fetchState.leaderEndOffset() >= 0));
     List<PartitionFetchState> needEpochEnd =
         select(fetchState -> fetchState.pendingEpochLookup() != null);
     if (!needEndOffset.isEmpty()) {
@@ -369,9 +364,8 @@ final class ReplicaFetcher {
     List<PartitionFetchState> skipping =
         select(fetchState -> fetchState.localStartTimestamp() == TopicCalls.LATEST_TIERED);
     if (!skipping.isEmpty() && leaderListOffsets < FIRST_WITH_LATEST_TIERED) {
-      skipping.forEach(
-          state ->
-              runOnPartition(state, callback -> state.partition().onLocalStart(-1, -1, callback)));
+      skipping.forEach(state ->
+          runOnPartition(state, callback -> state.partition().onLocalStart(-1, -1, callback)));
       return;
     }
     if (!skipping.isEmpty()) {

@@ -94,12 +94,11 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
    */
   @Override
   public void onPartitionRemoved(TopicPartition partition, int leader) {
-    fetchers.forEach(
-        (key, fetcher) -> {
-          if (key.leader == leader) {
-            fetcher.markStalePartitions();
-          }
-        });
+    fetchers.forEach((key, fetcher) -> {
+      if (key.leader == leader) {
+        fetcher.markStalePartitions();
+      }
+    });
   }
 
   /** Changes the number of fetchers per leader and redistributes the partitions. */
@@ -112,12 +111,11 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
 
   @Override
   public void onLogDirectoryChanged(TopicPartition partition, int leader) {
-    fetchers.forEach(
-        (key, fetcher) -> {
-          if (key.leader == leader) {
-            reassignPartitions(key, fetcher);
-          }
-        });
+    fetchers.forEach((key, fetcher) -> {
+      if (key.leader == leader) {
+        reassignPartitions(key, fetcher);
+      }
+    });
   }
 
   /**
@@ -168,9 +166,8 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
     return partitions
         .all()
         .filter(each -> each.role().isFollower())
-        .map(
-            each ->
-                new Key(each.role().leader(), each.logDirectory(), index(each.topicPartition())))
+        .map(each ->
+            new Key(each.role().leader(), each.logDirectory(), index(each.topicPartition())))
         .distinct()
         .flatMap(key -> Stream.ofNullable(fetchRates.get(key)))
         .mapToDouble(RecentRate::perSecond)

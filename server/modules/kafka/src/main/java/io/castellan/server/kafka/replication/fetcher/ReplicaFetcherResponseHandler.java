@@ -174,16 +174,15 @@ final class ReplicaFetcherResponseHandler {
 
   /** Logs one line per error code, because thousands of partitions can fail with the same error. */
   private void logErrors() {
-    errorsToLog.forEach(
-        (error, partitions) ->
-            log.info(
-                "Replica fetcher received an error from the leader and will retry partition={}"
-                    + " otherPartitions={} leader={} leaderEpoch={} error={}",
-                partitions.get(0).partition().topicPartition(),
-                partitions.size() - 1,
-                fetcher.leader(),
-                partitions.get(0).partition().leaderEpoch(),
-                error));
+    errorsToLog.forEach((error, partitions) ->
+        log.info(
+            "Replica fetcher received an error from the leader and will retry partition={}"
+                + " otherPartitions={} leader={} leaderEpoch={} error={}",
+            partitions.get(0).partition().topicPartition(),
+            partitions.size() - 1,
+            fetcher.leader(),
+            partitions.get(0).partition().leaderEpoch(),
+            error));
     errorsToLog.clear();
   }
 }

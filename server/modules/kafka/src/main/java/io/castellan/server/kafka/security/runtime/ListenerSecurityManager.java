@@ -137,12 +137,11 @@ public final class ListenerSecurityManager implements AutoCloseable {
     Map<String, String> protocols = new HashMap<>();
     controller
         .security()
-        .forEach(
-            (name, security) ->
-                protocols.put(
-                    name,
-                    (security.sasl() == null ? "" : "SASL_")
-                        + (security.tls() == null ? "PLAINTEXT" : "SSL")));
+        .forEach((name, security) ->
+            protocols.put(
+                name,
+                (security.sasl() == null ? "" : "SASL_")
+                    + (security.tls() == null ? "PLAINTEXT" : "SSL")));
     List<Endpoint> all =
         protocols.keySet().stream().map(name -> new Endpoint(name, "", 0)).toList();
     String first = controller.names().get(0);
@@ -521,12 +520,11 @@ public final class ListenerSecurityManager implements AutoCloseable {
    * removed listener still accepts connections until its port is closed.
    */
   private void closeRemovedListeners() {
-    authConfigs.forEach(
-        (name, authConfig) -> {
-          if (!settings.security().containsKey(name)) {
-            closeSasl(authConfig);
-          }
-        });
+    authConfigs.forEach((name, authConfig) -> {
+      if (!settings.security().containsKey(name)) {
+        closeSasl(authConfig);
+      }
+    });
   }
 
   private static void closeSasl(@Nullable ListenerAuthConfig authConfig) {

@@ -212,13 +212,12 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
                     isStale ? before.startOffset() : update.startOffset(),
                     isStale ? before.deliveryCompleteCount() : update.deliveryCompleteCount(),
                     update.batches().stream()
-                        .map(
-                            batch ->
-                                new ShareStateRecord.StateBatch(
-                                    batch.firstOffset(),
-                                    batch.lastOffset(),
-                                    batch.state().code(),
-                                    batch.deliveryCount()))
+                        .map(batch ->
+                            new ShareStateRecord.StateBatch(
+                                batch.firstOffset(),
+                                batch.lastOffset(),
+                                batch.state().code(),
+                                batch.deliveryCount()))
                         .toList()),
                 updatesPerSnapshot,
                 callback,

@@ -69,13 +69,12 @@ final class ShareCoordinatorStateEntry {
         createdMs,
         nowMs,
         recordStates.all().stream()
-            .map(
-                range ->
-                    new ShareStateRecord.StateBatch(
-                        range.first(),
-                        range.last(),
-                        range.value().state().code(),
-                        range.value().count()))
+            .map(range ->
+                new ShareStateRecord.StateBatch(
+                    range.first(),
+                    range.last(),
+                    range.value().state().code(),
+                    range.value().count()))
             .toList());
   }
 
@@ -87,10 +86,9 @@ final class ShareCoordinatorStateEntry {
         stateEpoch,
         startOffset,
         recordStates.all().stream()
-            .map(
-                range ->
-                    new SharePartitionStateBatch(
-                        range.first(), range.last(), range.value().state(), range.value().count()))
+            .map(range ->
+                new SharePartitionStateBatch(
+                    range.first(), range.last(), range.value().state(), range.value().count()))
             .toList());
   }
 

@@ -412,13 +412,12 @@ final class CachedSharePartition {
    * prevents two holders from existing for the same share partition.
    */
   private void removeIfUnused() {
-    lane.execute(
-        () -> {
-          if (sharePartition == null && !loading && waiting.isEmpty()) {
-            wakeAll();
-            onUnused.accept(this);
-          }
-        });
+    lane.execute(() -> {
+      if (sharePartition == null && !loading && waiting.isEmpty()) {
+        wakeAll();
+        onUnused.accept(this);
+      }
+    });
   }
 
   private void scheduleTimer() {

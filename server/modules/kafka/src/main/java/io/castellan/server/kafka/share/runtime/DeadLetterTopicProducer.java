@@ -100,19 +100,18 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
      * blocked.
      */
     void run(Consumer<WriteTask> step) {
-      worker.execute(
-          () -> {
-            try {
-              step.accept(this);
-            } catch (RuntimeException e) {
-              log.error(
-                  "Failed to write a share group's undeliverable records to its dead-letter topic; they are skipped group={} partition={}",
-                  key.groupId(),
-                  key.partition(),
-                  e);
-              onComplete.run();
-            }
-          });
+      worker.execute(() -> {
+        try {
+          step.accept(this);
+        } catch (RuntimeException e) {
+          log.error(
+              "Failed to write a share group's undeliverable records to its dead-letter topic; they are skipped group={} partition={}",
+              key.groupId(),
+              key.partition(),
+              e);
+          onComplete.run();
+        }
+      });
     }
 
     void writeNext() {

@@ -108,12 +108,11 @@ public final class PartitionHighWatermarkLookup {
       return;
     }
     List<CompletableFuture<?>> pending = new ArrayList<>();
-    remoteByLeader.forEach(
-        (leader, lookups) ->
-            pending.add(
-                leader
-                    .send(TopicCalls.listOffsets(lookups, false, 0))
-                    .thenAccept(found -> collect(found, offsets))));
+    remoteByLeader.forEach((leader, lookups) ->
+        pending.add(
+            leader
+                .send(TopicCalls.listOffsets(lookups, false, 0))
+                .thenAccept(found -> collect(found, offsets))));
     CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
         .whenComplete((unused, failure) -> callback.accept(offsets));
   }

@@ -131,13 +131,12 @@ public final class RemoteShareCoordinatorClient {
                             update.startOffset(),
                             update.deliveryCompleteCount(),
                             update.batches().stream()
-                                .map(
-                                    batch ->
-                                        new WriteShareGroupState.Request.StateBatch(
-                                            batch.firstOffset(),
-                                            batch.lastOffset(),
-                                            batch.state().code(),
-                                            batch.deliveryCount()))
+                                .map(batch ->
+                                    new WriteShareGroupState.Request.StateBatch(
+                                        batch.firstOffset(),
+                                        batch.lastOffset(),
+                                        batch.state().code(),
+                                        batch.deliveryCount()))
                                 .toList()))))),
         WriteShareGroupState.Response.class,
         response ->

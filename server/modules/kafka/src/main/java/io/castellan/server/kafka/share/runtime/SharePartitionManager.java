@@ -79,20 +79,19 @@ public final class SharePartitionManager implements AutoCloseable {
 
   private void withHolder(SharePartitionKey key, HolderAction action) {
     Lane lane = lane(key);
-    lane.execute(
-        () ->
-            action.run(
-                holders.computeIfAbsent(
-                    key,
-                    absent ->
-                        new CachedSharePartition(
-                            key,
-                            lane,
-                            persister,
-                            deadLetters,
-                            () -> configsByGroup.apply(key.groupId()),
-                            metrics,
-                            holder -> holders.remove(key, holder)))));
+    lane.execute(() ->
+        action.run(
+            holders.computeIfAbsent(
+                key,
+                absent ->
+                    new CachedSharePartition(
+                        key,
+                        lane,
+                        persister,
+                        deadLetters,
+                        () -> configsByGroup.apply(key.groupId()),
+                        metrics,
+                        holder -> holders.remove(key, holder)))));
   }
 
   /**
@@ -202,20 +201,19 @@ public final class SharePartitionManager implements AutoCloseable {
       PartitionHandle partition, SharePartitionConfig config, long offset, Runnable onDone) {
     partition
         .diskReadExecutor()
-        .execute(
-            () -> {
-              CompletableFuture<?> loaded = CompletableFuture.completedFuture(null);
-              try {
-                loaded = ShareFetchReader.loadIntoPageCache(partition.view(), config, offset);
-              } catch (StorageException e) {
-                // Only log the error. The retried share fetch will hit it again and report it.
-                log.debug(
-                    "Failed to load records for a share fetch partition={} reason={}",
-                    partition.topicPartition(),
-                    e.toString());
-              }
-              var unused = loaded.thenRun(onDone);
-            });
+        .execute(() -> {
+          CompletableFuture<?> loaded = CompletableFuture.completedFuture(null);
+          try {
+            loaded = ShareFetchReader.loadIntoPageCache(partition.view(), config, offset);
+          } catch (StorageException e) {
+            // Only log the error. The retried share fetch will hit it again and report it.
+            log.debug(
+                "Failed to load records for a share fetch partition={} reason={}",
+                partition.topicPartition(),
+                e.toString());
+          }
+          var unused = loaded.thenRun(onDone);
+        });
   }
 
   /**
@@ -282,15 +280,13 @@ public final class SharePartitionManager implements AutoCloseable {
    */
   public void release(SharePartitionKey key, String memberId) {
     lane(key)
-        .execute(
-            () -> {
-              CachedSharePartition holder = holders.get(key);
-              if (holder != null) {
-                holder.runIfLoaded(
-                    (sharePartition, handle, config, nowMs) ->
-                        sharePartition.release(memberId, nowMs));
-              }
-            });
+        .execute(() -> {
+          CachedSharePartition holder = holders.get(key);
+          if (holder != null) {
+            holder.runIfLoaded(
+                (sharePartition, handle, config, nowMs) -> sharePartition.release(memberId, nowMs));
+          }
+        });
   }
 
   /** Evicts the share partitions of a group that has no more share sessions on this broker. */
@@ -298,13 +294,12 @@ public final class SharePartitionManager implements AutoCloseable {
     for (SharePartitionKey key : holders.keySet()) {
       if (key.groupId().equals(groupId)) {
         lane(key)
-            .execute(
-                () -> {
-                  CachedSharePartition holder = holders.get(key);
-                  if (holder != null) {
-                    holder.evict();
-                  }
-                });
+            .execute(() -> {
+              CachedSharePartition holder = holders.get(key);
+              if (holder != null) {
+                holder.evict();
+              }
+            });
       }
     }
   }

@@ -145,18 +145,17 @@ final class DiskCache {
       ahead.add(entry);
       aheadBytes += size;
     }
-    downloads.execute(
-        () -> {
-          try {
-            deleteGarbage();
-            entry.download.await();
-          } catch (IOException e) {
-            // The reader that needs the file tries again, and reports the failure.
-            drop(entry);
-          } finally {
-            release(entry, 0);
-          }
-        });
+    downloads.execute(() -> {
+      try {
+        deleteGarbage();
+        entry.download.await();
+      } catch (IOException e) {
+        // The reader that needs the file tries again, and reports the failure.
+        drop(entry);
+      } finally {
+        release(entry, 0);
+      }
+    });
     return true;
   }
 

@@ -129,11 +129,10 @@ record Manifest(
       List<LeaderEpochFileCache.Entry> epochs =
           fields.keySet().stream()
               .filter(name -> name.startsWith(epoch))
-              .map(
-                  name ->
-                      new LeaderEpochFileCache.Entry(
-                          Integer.parseInt(name.substring(epoch.length())),
-                          Long.parseLong(text(fields, name))))
+              .map(name ->
+                  new LeaderEpochFileCache.Entry(
+                      Integer.parseInt(name.substring(epoch.length())),
+                      Long.parseLong(text(fields, name))))
               .sorted(Comparator.comparingInt(LeaderEpochFileCache.Entry::epoch))
               .toList();
       return new RemoteSegment(

@@ -81,14 +81,13 @@ final class ManifestCache {
       action.accept(cached);
       return;
     }
-    downloads.execute(
-        () -> {
-          try {
-            action.accept(download.await());
-          } catch (IOException e) {
-            // The reader that needs the manifest tries again, and reports the failure.
-          }
-        });
+    downloads.execute(() -> {
+      try {
+        action.accept(download.await());
+      } catch (IOException e) {
+        // The reader that needs the manifest tries again, and reports the failure.
+      }
+    });
   }
 
   synchronized void discard(Uuid segment) {

@@ -20,14 +20,13 @@ final class ReadAheadPool implements Executor {
   @Override
   public void execute(Runnable task) {
     permits.acquireUninterruptibly();
-    threads.execute(
-        () -> {
-          try {
-            task.run();
-          } finally {
-            permits.release();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        task.run();
+      } finally {
+        permits.release();
+      }
+    });
   }
 
   /** Waits for a short time until no task can change a file any more. */

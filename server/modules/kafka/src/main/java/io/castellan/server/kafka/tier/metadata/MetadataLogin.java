@@ -59,12 +59,11 @@ public record MetadataLogin(String listener, KafkaClientSecurityConfig security)
     for (String section : List.of(prefix + "common.client.", prefix + role + ".")) {
       settings
           .originals()
-          .forEach(
-              (name, value) -> {
-                if (name.startsWith(section)) {
-                  keys.put(name.substring(section.length()), value);
-                }
-              });
+          .forEach((name, value) -> {
+            if (name.startsWith(section)) {
+              keys.put(name.substring(section.length()), value);
+            }
+          });
     }
     return keys;
   }

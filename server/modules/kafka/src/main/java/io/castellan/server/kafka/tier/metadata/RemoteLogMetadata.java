@@ -108,11 +108,10 @@ public final class RemoteLogMetadata implements AutoCloseable {
   }
 
   public void unwatch(RemotePartition partition) {
-    lane.execute(
-        () ->
-            watched.computeIfPresent(
-                indexOf(partition),
-                (index, all) -> all.remove(partition) && all.isEmpty() ? null : all));
+    lane.execute(() ->
+        watched.computeIfPresent(
+            indexOf(partition),
+            (index, all) -> all.remove(partition) && all.isEmpty() ? null : all));
   }
 
   /**
@@ -210,12 +209,11 @@ public final class RemoteLogMetadata implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    lane.execute(
-        () -> {
-          client.close();
-          operations.forEach(operation -> operation.fail("The broker is shutting down"));
-          operations.clear();
-        });
+    lane.execute(() -> {
+      client.close();
+      operations.forEach(operation -> operation.fail("The broker is shutting down"));
+      operations.clear();
+    });
   }
 
   private CompletableFuture<Void> submit(Operation operation) {
@@ -268,9 +266,8 @@ public final class RemoteLogMetadata implements AutoCloseable {
       needed.forEach(index -> readers.computeIfAbsent(index, i -> new PartitionReader(i, lane)));
       loading =
           readers.values().stream()
-              .anyMatch(
-                  reader ->
-                      reader.loadedCache() == null && reader.failing().lastingCause() == null);
+              .anyMatch(reader ->
+                  reader.loadedCache() == null && reader.failing().lastingCause() == null);
       fetch(placements);
       operations.removeIf(operation -> operation.poll(placements.get(operation.index)));
     }
@@ -374,9 +371,8 @@ public final class RemoteLogMetadata implements AutoCloseable {
     var unused =
         client
             .fetch(leader, wanted)
-            .whenComplete(
-                (fetched, failure) ->
-                    lane.execute(() -> onFetched(leader, wanted, asked, fetched, failure)));
+            .whenComplete((fetched, failure) ->
+                lane.execute(() -> onFetched(leader, wanted, asked, fetched, failure)));
   }
 
   private void onFetched(
@@ -389,11 +385,10 @@ public final class RemoteLogMetadata implements AutoCloseable {
     List<Placement> placements = cluster.partitions(TOPIC);
     asked
         .values()
-        .removeIf(
-            reader ->
-                readers.get(reader.index) != reader
-                    || reader.index >= placements.size()
-                    || placements.get(reader.index).leader() != leader);
+        .removeIf(reader ->
+            readers.get(reader.index) != reader
+                || reader.index >= placements.size()
+                || placements.get(reader.index).leader() != leader);
     Map<Integer, Integer> epochs = new HashMap<>();
     wanted.forEach(from -> epochs.put(from.partition(), from.leaderEpoch()));
     for (Fetched fetched : Objects.requireNonNullElse(response, List.<Fetched>of())) {

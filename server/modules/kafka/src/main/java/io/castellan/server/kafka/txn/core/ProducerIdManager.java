@@ -40,11 +40,10 @@ public final class ProducerIdManager {
    *     which case the client retries
    */
   public void next(Consumer<@Nullable Long> callback) {
-    executor.accept(
-        () -> {
-          waiting.addLast(callback);
-          serveWaiting();
-        });
+    executor.accept(() -> {
+      waiting.addLast(callback);
+      serveWaiting();
+    });
   }
 
   private void serveWaiting() {

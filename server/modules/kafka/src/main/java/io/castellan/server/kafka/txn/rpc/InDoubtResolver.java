@@ -75,29 +75,26 @@ public final class InDoubtResolver implements AutoCloseable {
 
   /** Ends or releases a transaction, with retries for as long as this broker leads. Thread-safe. */
   public void resolve(InDoubtTransaction transaction) {
-    lane.execute(
-        () -> {
-          ActiveProducer producer = transaction.producer();
-          long lastMarkerMs =
-              TxnMarkerSearch.lastBefore(
-                  transaction.partition().view(),
-                  producer.producerId(),
-                  producer.txnFirstOffset(),
-                  transaction.mayHaveLostTail()
-                      ? MAX_SEARCH_OFFSETS_AFTER_LOSS
-                      : MAX_SEARCH_OFFSETS);
-          pending.put(
-              transaction,
-              new TxnOutcomeFinder.OpenTransaction(
-                  transaction.partition().topicPartition(),
-                  producer.producerId(),
-                  producer.epoch(),
-                  lastMarkerMs,
-                  transaction.mayHaveLostTail(),
-                  transaction.sinceMs()));
-          searched.clear();
-          schedule();
-        });
+    lane.execute(() -> {
+      ActiveProducer producer = transaction.producer();
+      long lastMarkerMs =
+          TxnMarkerSearch.lastBefore(
+              transaction.partition().view(),
+              producer.producerId(),
+              producer.txnFirstOffset(),
+              transaction.mayHaveLostTail() ? MAX_SEARCH_OFFSETS_AFTER_LOSS : MAX_SEARCH_OFFSETS);
+      pending.put(
+          transaction,
+          new TxnOutcomeFinder.OpenTransaction(
+              transaction.partition().topicPartition(),
+              producer.producerId(),
+              producer.epoch(),
+              lastMarkerMs,
+              transaction.mayHaveLostTail(),
+              transaction.sinceMs()));
+      searched.clear();
+      schedule();
+    });
   }
 
   private void schedule() {
@@ -168,18 +165,16 @@ public final class InDoubtResolver implements AutoCloseable {
   private ErrorCode search(ClusterImage image, PartitionImage coordinator) {
     Map<InDoubtTransaction, TxnOutcomeFinder> finders = new LinkedHashMap<>();
     Map<Long, List<TxnOutcomeFinder>> byProducer = new HashMap<>();
-    pending.forEach(
-        (transaction, open) -> {
-          PartitionImage data =
-              image.partition(open.partition().topic(), open.partition().partition());
-          boolean sameClock =
-              data != null
-                  && data.replicas().size() == 1
-                  && data.replicas().equals(coordinator.replicas());
-          TxnOutcomeFinder finder = new TxnOutcomeFinder(open, sameClock ? 0 : CLOCK_SKEW_MS);
-          finders.put(transaction, finder);
-          byProducer.computeIfAbsent(open.producerId(), id -> new ArrayList<>()).add(finder);
-        });
+    pending.forEach((transaction, open) -> {
+      PartitionImage data = image.partition(open.partition().topic(), open.partition().partition());
+      boolean sameClock =
+          data != null
+              && data.replicas().size() == 1
+              && data.replicas().equals(coordinator.replicas());
+      TxnOutcomeFinder finder = new TxnOutcomeFinder(open, sameClock ? 0 : CLOCK_SKEW_MS);
+      finders.put(transaction, finder);
+      byProducer.computeIfAbsent(open.producerId(), id -> new ArrayList<>()).add(finder);
+    });
     Map<String, List<TxnOutcomeFinder>> byId = new HashMap<>();
     ErrorCode error =
         reader.read(
@@ -211,12 +206,11 @@ public final class InDoubtResolver implements AutoCloseable {
                   }
                 }));
     if (error == ErrorCode.NONE) {
-      finders.forEach(
-          (transaction, finder) -> {
-            if (finder.knowsProducer()) {
-              end(transaction, finder);
-            }
-          });
+      finders.forEach((transaction, finder) -> {
+        if (finder.knowsProducer()) {
+          end(transaction, finder);
+        }
+      });
     }
     return error;
   }

@@ -96,11 +96,10 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
    * batched request. Thread-safe.
    */
   void submit(E entry) {
-    loop.execute(
-        () -> {
-          waiting.add(entry);
-          sendNext();
-        });
+    loop.execute(() -> {
+      waiting.add(entry);
+      sendNext();
+    });
   }
 
   private void sendNext() {

@@ -83,15 +83,14 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
             .add(partition);
       }
     }
-    remoteByLeader.forEach(
-        (leader, led) -> {
-          TxnMarkerChannel channel = channels.forBroker(image.broker(leader));
-          if (channel == null) {
-            led.forEach(partition -> collector.add(partition, TxnMarkerOutcome.RETRY));
-          } else {
-            channel.send(markers, led, collector::add);
-          }
-        });
+    remoteByLeader.forEach((leader, led) -> {
+      TxnMarkerChannel channel = channels.forBroker(image.broker(leader));
+      if (channel == null) {
+        led.forEach(partition -> collector.add(partition, TxnMarkerOutcome.RETRY));
+      } else {
+        channel.send(markers, led, collector::add);
+      }
+    });
   }
 
   /**

@@ -158,13 +158,12 @@ final class BrokerChannel {
   private void negotiateVersions(ControllerToBrokerQueue.QueuedRequest queued) {
     client.negotiate(
         supported ->
-            lane.execute(
-                () -> {
-                  requestBuilder = defaultRequestBuilder.limitedTo(supported);
-                  if (!closed) {
-                    send(queued);
-                  }
-                }),
+            lane.execute(() -> {
+              requestBuilder = defaultRequestBuilder.limitedTo(supported);
+              if (!closed) {
+                send(queued);
+              }
+            }),
         failure -> lane.execute(() -> onFailed(queued, ApiKey.API_VERSIONS, failure.getMessage())));
   }
 
@@ -281,11 +280,10 @@ final class BrokerChannel {
     Map<TopicPartition, ErrorCode> errors = new HashMap<>();
     response
         .partitionErrors()
-        .forEach(
-            partitionError ->
-                errors.put(
-                    new TopicPartition(partitionError.topicName(), partitionError.partitionIndex()),
-                    ErrorCode.forCode(partitionError.errorCode())));
+        .forEach(partitionError ->
+            errors.put(
+                new TopicPartition(partitionError.topicName(), partitionError.partitionIndex()),
+                ErrorCode.forCode(partitionError.errorCode())));
     // From version 5 on, a LeaderAndIsr response identifies topics only by ID, so map the IDs back
     // to names.
     Map<Uuid, String> names = new HashMap<>();
@@ -297,11 +295,10 @@ final class BrokerChannel {
       if (name != null) {
         topic
             .partitionErrors()
-            .forEach(
-                partitionError ->
-                    errors.put(
-                        new TopicPartition(name, partitionError.partitionIndex()),
-                        ErrorCode.forCode(partitionError.errorCode())));
+            .forEach(partitionError ->
+                errors.put(
+                    new TopicPartition(name, partitionError.partitionIndex()),
+                    ErrorCode.forCode(partitionError.errorCode())));
       }
     }
     return () -> {
@@ -317,11 +314,10 @@ final class BrokerChannel {
     Map<TopicPartition, ErrorCode> errors = new HashMap<>();
     response
         .partitionErrors()
-        .forEach(
-            partitionError ->
-                errors.put(
-                    new TopicPartition(partitionError.topicName(), partitionError.partitionIndex()),
-                    ErrorCode.forCode(partitionError.errorCode())));
+        .forEach(partitionError ->
+            errors.put(
+                new TopicPartition(partitionError.topicName(), partitionError.partitionIndex()),
+                ErrorCode.forCode(partitionError.errorCode())));
     return () -> {
       if (checkTopLevelError(ApiKey.STOP_REPLICA, error)) {
         listener.onStopReplicaResponse(broker.id(), stops.stops(), errors);

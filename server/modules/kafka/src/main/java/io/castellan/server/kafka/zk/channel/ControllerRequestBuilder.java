@@ -182,13 +182,12 @@ record ControllerRequestBuilder(
         "",
         0,
         broker.endpoints().stream()
-            .map(
-                endpoint ->
-                    new UpdateMetadata.Request.Endpoint(
-                        endpoint.port(),
-                        endpoint.host(),
-                        endpoint.listener(),
-                        (short) PROTOCOLS.indexOf(endpoint.securityProtocol())))
+            .map(endpoint ->
+                new UpdateMetadata.Request.Endpoint(
+                    endpoint.port(),
+                    endpoint.host(),
+                    endpoint.listener(),
+                    (short) PROTOCOLS.indexOf(endpoint.securityProtocol())))
             .toList(),
         broker.rack());
   }

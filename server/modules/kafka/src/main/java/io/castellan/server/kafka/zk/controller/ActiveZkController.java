@@ -112,9 +112,8 @@ public final class ActiveZkController implements ActiveController {
     Collection<TopicPartition> selected =
         partitions == null ? controller().elections().partitionsNeedingElection(type) : partitions;
     Map<TopicPartition, ErrorCode> results = new LinkedHashMap<>();
-    selected.forEach(
-        partition ->
-            results.put(partition, controller().elections().electionStatus(type, partition)));
+    selected.forEach(partition ->
+        results.put(partition, controller().elections().electionStatus(type, partition)));
     driver.execute(controller().onElection(type, selected));
     driver
         .waiters()

@@ -101,22 +101,20 @@ final class BrokerAndTopicWatcher {
   /** Reads a topic that this broker has created, without waiting for the next topic listing. */
   void onTopicCreated(String name) {
     if (createdTopics.isEmpty()) {
-      lane.execute(
-          () -> {
-            Set<String> names = new HashSet<>(createdTopics);
-            createdTopics.clear();
-            readUnknownTopics(names);
-          });
+      lane.execute(() -> {
+        Set<String> names = new HashSet<>(createdTopics);
+        createdTopics.clear();
+        readUnknownTopics(names);
+      });
     }
     createdTopics.add(name);
   }
 
   private void refreshBrokers() {
-    reader.brokers(
-        brokers -> {
-          log.info("Live brokers are now {}", brokers.keySet());
-          outputHandler.accept(controller.onBrokersChanged(brokers));
-        });
+    reader.brokers(brokers -> {
+      log.info("Live brokers are now {}", brokers.keySet());
+      outputHandler.accept(controller.onBrokersChanged(brokers));
+    });
   }
 
   void refreshTopics() {
@@ -274,11 +272,10 @@ final class BrokerAndTopicWatcher {
                       next.run();
                     }),
             next ->
-                topicReader.accept(
-                    topics -> {
-                      found.addAll(topics);
-                      next.run();
-                    })),
+                topicReader.accept(topics -> {
+                  found.addAll(topics);
+                  next.run();
+                })),
         () -> done.accept(found));
   }
 }

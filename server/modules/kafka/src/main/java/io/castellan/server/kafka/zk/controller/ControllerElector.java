@@ -300,25 +300,24 @@ public final class ControllerElector {
    */
   private void createEpochZnode(Runnable onCreated) {
     new KafkaClusterZnodeReader(znodes)
-        .highestControllerEpoch(
-            highestInStates -> {
-              int epoch = Math.max(highestInStates, highestSeenEpoch.getAsInt());
-              if (epoch > ControllerEpochZnode.INITIAL) {
-                log.warn(
-                    "Recreating the missing znode {} with the highest known controller epoch={}",
-                    ControllerEpochZnode.PATH,
-                    epoch);
-              }
-              znodes.create(
-                  ControllerEpochZnode.PATH,
-                  ControllerEpochZnode.encode(epoch),
-                  CreateMode.PERSISTENT,
-                  created -> {
-                    if (created.isOk() || created.error() == KeeperError.NODE_EXISTS) {
-                      onCreated.run();
-                    }
-                  });
-            });
+        .highestControllerEpoch(highestInStates -> {
+          int epoch = Math.max(highestInStates, highestSeenEpoch.getAsInt());
+          if (epoch > ControllerEpochZnode.INITIAL) {
+            log.warn(
+                "Recreating the missing znode {} with the highest known controller epoch={}",
+                ControllerEpochZnode.PATH,
+                epoch);
+          }
+          znodes.create(
+              ControllerEpochZnode.PATH,
+              ControllerEpochZnode.encode(epoch),
+              CreateMode.PERSISTENT,
+              created -> {
+                if (created.isOk() || created.error() == KeeperError.NODE_EXISTS) {
+                  onCreated.run();
+                }
+              });
+        });
   }
 
   private void runForController(GetData.Response epochNode) {

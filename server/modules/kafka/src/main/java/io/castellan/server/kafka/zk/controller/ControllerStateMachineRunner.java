@@ -156,11 +156,10 @@ public final class ControllerStateMachineRunner
         List.of(
             next -> FeatureZnodeInitializer.run(znodes, format, next),
             next ->
-                reader.brokers(
-                    brokers -> {
-                      initial.brokers = brokers;
-                      next.run();
-                    }),
+                reader.brokers(brokers -> {
+                  initial.brokers = brokers;
+                  next.run();
+                }),
             next ->
                 reader.childNames(
                     TopicZnode.PARENT,
@@ -390,12 +389,11 @@ public final class ControllerStateMachineRunner
     localBroker.stopReplicas(output, this);
     output
         .blockedDeletions()
-        .forEach(
-            (topic, brokers) ->
-                log.warn(
-                    "Topic deletion is waiting for offline brokers topic={} offlineBrokers={}",
-                    topic,
-                    brokers));
+        .forEach((topic, brokers) ->
+            log.warn(
+                "Topic deletion is waiting for offline brokers topic={} offlineBrokers={}",
+                topic,
+                brokers));
     if (!output.skippedLeaderCandidates().isEmpty()) {
       output.skippedLeaderCandidates().forEach(partition -> stats.onLossPrevented());
       log.warn(

@@ -134,12 +134,10 @@ public final class LocalBrokerChannel {
   private void stopReplica(StopReplica stop, ResponseListener listener) {
     replicas
         .stopReplica(stop.topicPartition(), stop.leaderEpoch(), stop.delete())
-        .thenAccept(
-            error ->
-                lane.execute(
-                    () ->
-                        listener.onStopReplicaResponse(
-                            brokerId, List.of(stop), Map.of(stop.topicPartition(), error))));
+        .thenAccept(error ->
+            lane.execute(() ->
+                listener.onStopReplicaResponse(
+                    brokerId, List.of(stop), Map.of(stop.topicPartition(), error))));
   }
 
   /**

@@ -31,11 +31,10 @@ public final class ZkControllerMetrics {
   public static void declare(
       MetricRegistry registry, Lane lane, Supplier<@Nullable ControllerStateMachineRunner> active) {
     ZkControllerMetrics metrics = new ZkControllerMetrics();
-    registry.onRefresh(
-        () ->
-            CompletableFuture.runAsync(() -> metrics.update(active.get()), lane)
-                .completeOnTimeout(
-                    null, 1, TimeUnit.SECONDS)); // A busy controller must not hold up a scrape.
+    registry.onRefresh(() ->
+        CompletableFuture.runAsync(() -> metrics.update(active.get()), lane)
+            .completeOnTimeout(
+                null, 1, TimeUnit.SECONDS)); // A busy controller must not hold up a scrape.
     metrics.declareDeletions(registry);
     metrics.declareChannels(registry);
   }

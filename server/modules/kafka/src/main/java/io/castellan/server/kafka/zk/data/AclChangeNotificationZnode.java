@@ -37,13 +37,12 @@ public final class AclChangeNotificationZnode {
     if (!pattern.prefixed()) {
       return (type + ":" + pattern.name()).getBytes(StandardCharsets.UTF_8);
     }
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("version", 1);
-          json.writeStringField("resourceType", type);
-          json.writeStringField("name", pattern.name());
-          json.writeStringField("patternType", PREFIXED);
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("version", 1);
+      json.writeStringField("resourceType", type);
+      json.writeStringField("name", pattern.name());
+      json.writeStringField("patternType", PREFIXED);
+    });
   }
 
   /**

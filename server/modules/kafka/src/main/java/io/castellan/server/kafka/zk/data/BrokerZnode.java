@@ -64,43 +64,42 @@ public record BrokerZnode(
             .filter(endpoint -> endpoint.securityProtocol().equals(PLAINTEXT))
             .findFirst()
             .orElse(null);
-    return JsonFactories.writeObject(
-        json -> {
-          if (format.brokerVersion() >= 5) {
-            json.writeObjectFieldStart("features");
-            for (Map.Entry<String, FeatureRange> feature : features.entrySet()) {
-              json.writeObjectFieldStart(feature.getKey());
-              json.writeNumberField("min_version", feature.getValue().min());
-              json.writeNumberField("max_version", feature.getValue().max());
-              json.writeEndObject();
-            }
-            json.writeEndObject();
-          }
-          json.writeObjectFieldStart("listener_security_protocol_map");
-          for (BrokerEndpoint endpoint : endpoints) {
-            json.writeStringField(endpoint.listener(), endpoint.securityProtocol());
-          }
+    return JsonFactories.writeObject(json -> {
+      if (format.brokerVersion() >= 5) {
+        json.writeObjectFieldStart("features");
+        for (Map.Entry<String, FeatureRange> feature : features.entrySet()) {
+          json.writeObjectFieldStart(feature.getKey());
+          json.writeNumberField("min_version", feature.getValue().min());
+          json.writeNumberField("max_version", feature.getValue().max());
           json.writeEndObject();
-          json.writeArrayFieldStart("endpoints");
-          for (BrokerEndpoint endpoint : endpoints) {
-            json.writeString(uri(endpoint));
-          }
-          json.writeEndArray();
-          if (rack != null) {
-            json.writeStringField("rack", rack);
-          }
-          json.writeNumberField("jmx_port", jmxPort);
-          json.writeNumberField("port", plaintext == null ? -1 : plaintext.port());
-          json.writeStringField("host", plaintext == null ? null : plaintext.host());
-          json.writeNumberField("version", format.brokerVersion());
-          json.writeStringField("timestamp", Long.toString(timestampMs));
-          if (possibleDataLoss) {
-            json.writeNumberField(POSSIBLE_DATA_LOSS_KEY, 1);
-          }
-          if (minIsr > 1) {
-            json.writeNumberField(MIN_ISR_KEY, minIsr);
-          }
-        });
+        }
+        json.writeEndObject();
+      }
+      json.writeObjectFieldStart("listener_security_protocol_map");
+      for (BrokerEndpoint endpoint : endpoints) {
+        json.writeStringField(endpoint.listener(), endpoint.securityProtocol());
+      }
+      json.writeEndObject();
+      json.writeArrayFieldStart("endpoints");
+      for (BrokerEndpoint endpoint : endpoints) {
+        json.writeString(uri(endpoint));
+      }
+      json.writeEndArray();
+      if (rack != null) {
+        json.writeStringField("rack", rack);
+      }
+      json.writeNumberField("jmx_port", jmxPort);
+      json.writeNumberField("port", plaintext == null ? -1 : plaintext.port());
+      json.writeStringField("host", plaintext == null ? null : plaintext.host());
+      json.writeNumberField("version", format.brokerVersion());
+      json.writeStringField("timestamp", Long.toString(timestampMs));
+      if (possibleDataLoss) {
+        json.writeNumberField(POSSIBLE_DATA_LOSS_KEY, 1);
+      }
+      if (minIsr > 1) {
+        json.writeNumberField(MIN_ISR_KEY, minIsr);
+      }
+    });
   }
 
   /** Parses a broker registration znode in JSON format version 1 or later. */

@@ -19,11 +19,10 @@ public final class ClusterIdZnode {
    * use a number.
    */
   public static byte[] encode(String clusterId) {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeStringField("version", "1");
-          json.writeStringField("id", clusterId);
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeStringField("version", "1");
+      json.writeStringField("id", clusterId);
+    });
   }
 
   /** Parses the cluster ID. */

@@ -24,11 +24,10 @@ public final class ConfigChangeNotificationZnode {
    * @param entityPath the changed entity, such as {@code topics/t} or {@code brokers/<default>}
    */
   public static byte[] encode(String entityPath) {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("version", 2);
-          json.writeStringField("entity_path", entityPath);
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("version", 2);
+      json.writeStringField("entity_path", entityPath);
+    });
   }
 
   /**

@@ -26,13 +26,12 @@ public record ControllerZnode(int brokerId, long timestampMs, int kraftControlle
 
   /** Encodes the {@code /controller} znode in format version 2. */
   public byte[] encode() {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("version", 2);
-          json.writeNumberField("brokerid", brokerId);
-          json.writeStringField("timestamp", Long.toString(timestampMs));
-          json.writeNumberField("kraftControllerEpoch", kraftControllerEpoch);
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("version", 2);
+      json.writeNumberField("brokerid", brokerId);
+      json.writeStringField("timestamp", Long.toString(timestampMs));
+      json.writeNumberField("kraftControllerEpoch", kraftControllerEpoch);
+    });
   }
 
   /** Parses the {@code /controller} znode in any of its format versions. */

@@ -40,22 +40,20 @@ public final class DelegationTokenZnode {
 
   /** Encodes a delegation token as znode data in format version 3. */
   public static byte[] encode(DelegationToken token) {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("version", VERSION);
-          json.writeStringField("owner", ConfigPaths.sanitize(token.owner().toString()));
-          json.writeStringField(
-              "tokenRequester", ConfigPaths.sanitize(token.requester().toString()));
-          json.writeArrayFieldStart("renewers");
-          for (Principal renewer : token.renewers()) {
-            json.writeString(ConfigPaths.sanitize(renewer.toString()));
-          }
-          json.writeEndArray();
-          json.writeNumberField("issueTimestamp", token.issuedMs());
-          json.writeNumberField("maxTimestamp", token.maxMs());
-          json.writeNumberField("expiryTimestamp", token.expiryMs());
-          json.writeStringField("tokenId", token.id());
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("version", VERSION);
+      json.writeStringField("owner", ConfigPaths.sanitize(token.owner().toString()));
+      json.writeStringField("tokenRequester", ConfigPaths.sanitize(token.requester().toString()));
+      json.writeArrayFieldStart("renewers");
+      for (Principal renewer : token.renewers()) {
+        json.writeString(ConfigPaths.sanitize(renewer.toString()));
+      }
+      json.writeEndArray();
+      json.writeNumberField("issueTimestamp", token.issuedMs());
+      json.writeNumberField("maxTimestamp", token.maxMs());
+      json.writeNumberField("expiryTimestamp", token.expiryMs());
+      json.writeStringField("tokenId", token.id());
+    });
   }
 
   /**

@@ -38,15 +38,14 @@ public final class EntityConfigZnode {
   }
 
   public static byte[] encode(Map<String, String> config) {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("version", 1);
-          json.writeObjectFieldStart("config");
-          for (var entry : config.entrySet()) {
-            json.writeStringField(entry.getKey(), entry.getValue());
-          }
-          json.writeEndObject();
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("version", 1);
+      json.writeObjectFieldStart("config");
+      for (var entry : config.entrySet()) {
+        json.writeStringField(entry.getKey(), entry.getValue());
+      }
+      json.writeEndObject();
+    });
   }
 
   /**

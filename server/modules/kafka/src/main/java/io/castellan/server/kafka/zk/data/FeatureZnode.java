@@ -26,21 +26,20 @@ public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
    */
   public byte[] encode(KafkaZnodeSchemaVersions format) {
     int version = Math.max(1, format.featureVersion());
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeObjectFieldStart("features");
-          for (var feature : new TreeMap<>(maxLevels).entrySet()) {
-            json.writeObjectFieldStart(feature.getKey());
-            if (version == 1) {
-              json.writeNumberField("min_version_level", 1);
-            }
-            json.writeNumberField("max_version_level", feature.getValue());
-            json.writeEndObject();
-          }
-          json.writeEndObject();
-          json.writeNumberField("version", version);
-          json.writeNumberField("status", enabled ? 1 : 0);
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeObjectFieldStart("features");
+      for (var feature : new TreeMap<>(maxLevels).entrySet()) {
+        json.writeObjectFieldStart(feature.getKey());
+        if (version == 1) {
+          json.writeNumberField("min_version_level", 1);
+        }
+        json.writeNumberField("max_version_level", feature.getValue());
+        json.writeEndObject();
+      }
+      json.writeEndObject();
+      json.writeNumberField("version", version);
+      json.writeNumberField("status", enabled ? 1 : 0);
+    });
   }
 
   /**

@@ -18,12 +18,11 @@ public final class LogDirEventZnode {
   private LogDirEventZnode() {}
 
   public static byte[] encode(int brokerId) {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("version", 1);
-          json.writeNumberField("broker", brokerId);
-          json.writeNumberField("event", FAILURE);
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("version", 1);
+      json.writeNumberField("broker", brokerId);
+      json.writeNumberField("event", FAILURE);
+    });
   }
 
   /** Parses a log directory failure notification and returns the ID of the broker that wrote it. */

@@ -19,18 +19,17 @@ public final class PartitionListZnodeFormat {
   private PartitionListZnodeFormat() {}
 
   public static byte[] encode(List<TopicPartition> partitions) {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("version", 1);
-          json.writeArrayFieldStart("partitions");
-          for (TopicPartition partition : partitions) {
-            json.writeStartObject();
-            json.writeStringField("topic", partition.topic());
-            json.writeNumberField("partition", partition.partition());
-            json.writeEndObject();
-          }
-          json.writeEndArray();
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("version", 1);
+      json.writeArrayFieldStart("partitions");
+      for (TopicPartition partition : partitions) {
+        json.writeStartObject();
+        json.writeStringField("topic", partition.topic());
+        json.writeNumberField("partition", partition.partition());
+        json.writeEndObject();
+      }
+      json.writeEndArray();
+    });
   }
 
   /**

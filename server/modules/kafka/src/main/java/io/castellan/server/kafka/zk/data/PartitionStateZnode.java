@@ -34,20 +34,19 @@ public final class PartitionStateZnode {
   }
 
   public static byte[] encode(PartitionState state, KafkaZnodeSchemaVersions format) {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("controller_epoch", state.controllerEpoch());
-          json.writeNumberField("leader", state.leader());
-          json.writeNumberField("version", 1);
-          json.writeNumberField("leader_epoch", state.leaderEpoch());
-          ZnodeJsonWriter.writeInts(json, "isr", state.isr());
-          if (state.recovering() && format.recoveryState()) {
-            json.writeNumberField("leader_recovery_state", 1);
-          }
-          if (!state.eligible().isEmpty()) {
-            ZnodeJsonWriter.writeInts(json, ELR_KEY, state.eligible());
-          }
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("controller_epoch", state.controllerEpoch());
+      json.writeNumberField("leader", state.leader());
+      json.writeNumberField("version", 1);
+      json.writeNumberField("leader_epoch", state.leaderEpoch());
+      ZnodeJsonWriter.writeInts(json, "isr", state.isr());
+      if (state.recovering() && format.recoveryState()) {
+        json.writeNumberField("leader_recovery_state", 1);
+      }
+      if (!state.eligible().isEmpty()) {
+        ZnodeJsonWriter.writeInts(json, ELR_KEY, state.eligible());
+      }
+    });
   }
 
   public static PartitionState decode(String topic, int partition, byte @Nullable [] data) {

@@ -29,13 +29,12 @@ public record ProducerIdBlockZnode(int brokerId, long first, long last) {
   }
 
   public byte[] encode() {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("version", 1);
-          json.writeNumberField("broker", brokerId);
-          json.writeStringField("block_start", Long.toString(first));
-          json.writeStringField("block_end", Long.toString(last));
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("version", 1);
+      json.writeNumberField("broker", brokerId);
+      json.writeStringField("block_start", Long.toString(first));
+      json.writeStringField("block_end", Long.toString(last));
+    });
   }
 
   /**

@@ -17,19 +17,18 @@ public record ReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
   public static final String PATH = "/admin/reassign_partitions";
 
   public byte[] encode() {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("version", 1);
-          json.writeArrayFieldStart("partitions");
-          for (var target : targets.entrySet()) {
-            json.writeStartObject();
-            json.writeStringField("topic", target.getKey().topic());
-            json.writeNumberField("partition", target.getKey().partition());
-            ZnodeJsonWriter.writeInts(json, "replicas", target.getValue());
-            json.writeEndObject();
-          }
-          json.writeEndArray();
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("version", 1);
+      json.writeArrayFieldStart("partitions");
+      for (var target : targets.entrySet()) {
+        json.writeStartObject();
+        json.writeStringField("topic", target.getKey().topic());
+        json.writeNumberField("partition", target.getKey().partition());
+        ZnodeJsonWriter.writeInts(json, "replicas", target.getValue());
+        json.writeEndObject();
+      }
+      json.writeEndArray();
+    });
   }
 
   public static ReassignmentZnode decode(byte @Nullable [] data) {

@@ -57,20 +57,19 @@ public final class ResourceAclZnode {
 
   /** Encodes a resource's ACL entries in format version 1. */
   public static byte[] encode(Collection<KafkaAclEntry> entries) {
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeNumberField("version", 1);
-          json.writeArrayFieldStart("acls");
-          for (KafkaAclEntry entry : entries) {
-            json.writeStartObject();
-            json.writeStringField("principal", entry.principal());
-            json.writeStringField("permissionType", entry.allows() ? ALLOW : DENY);
-            json.writeStringField("host", entry.host());
-            json.writeStringField("operation", entry.operation().znodeName());
-            json.writeEndObject();
-          }
-          json.writeEndArray();
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeNumberField("version", 1);
+      json.writeArrayFieldStart("acls");
+      for (KafkaAclEntry entry : entries) {
+        json.writeStartObject();
+        json.writeStringField("principal", entry.principal());
+        json.writeStringField("permissionType", entry.allows() ? ALLOW : DENY);
+        json.writeStringField("host", entry.host());
+        json.writeStringField("operation", entry.operation().znodeName());
+        json.writeEndObject();
+      }
+      json.writeEndArray();
+    });
   }
 
   /**

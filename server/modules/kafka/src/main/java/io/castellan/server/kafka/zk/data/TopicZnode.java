@@ -28,29 +28,28 @@ public final class TopicZnode {
   public static byte[] encode(TopicAssignment topic) {
     SortedMap<Integer, ReplicaAssignment> partitions = topic.partitions();
     Uuid topicId = topic.topicId();
-    return JsonFactories.writeObject(
-        json -> {
-          json.writeObjectFieldStart("partitions");
-          for (var partition : partitions.entrySet()) {
-            ZnodeJsonWriter.writeInts(
-                json, partition.getKey().toString(), partition.getValue().replicas());
-          }
-          json.writeEndObject();
-          if (topicId != null) {
-            json.writeStringField("topic_id", topicId.toString());
-          }
-          json.writeObjectFieldStart("adding_replicas");
-          for (var partition : partitions.entrySet()) {
-            writeUnlessEmpty(json, partition.getKey(), partition.getValue().adding());
-          }
-          json.writeEndObject();
-          json.writeObjectFieldStart("removing_replicas");
-          for (var partition : partitions.entrySet()) {
-            writeUnlessEmpty(json, partition.getKey(), partition.getValue().removing());
-          }
-          json.writeEndObject();
-          json.writeNumberField("version", 3);
-        });
+    return JsonFactories.writeObject(json -> {
+      json.writeObjectFieldStart("partitions");
+      for (var partition : partitions.entrySet()) {
+        ZnodeJsonWriter.writeInts(
+            json, partition.getKey().toString(), partition.getValue().replicas());
+      }
+      json.writeEndObject();
+      if (topicId != null) {
+        json.writeStringField("topic_id", topicId.toString());
+      }
+      json.writeObjectFieldStart("adding_replicas");
+      for (var partition : partitions.entrySet()) {
+        writeUnlessEmpty(json, partition.getKey(), partition.getValue().adding());
+      }
+      json.writeEndObject();
+      json.writeObjectFieldStart("removing_replicas");
+      for (var partition : partitions.entrySet()) {
+        writeUnlessEmpty(json, partition.getKey(), partition.getValue().removing());
+      }
+      json.writeEndObject();
+      json.writeNumberField("version", 3);
+    });
   }
 
   private static void writeUnlessEmpty(JsonGenerator json, int partition, List<Integer> replicas)

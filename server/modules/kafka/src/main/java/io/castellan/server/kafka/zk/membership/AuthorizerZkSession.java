@@ -83,13 +83,12 @@ public final class AuthorizerZkSession implements AutoCloseable {
    *     BrokerClusterJoinException} if ZooKeeper cannot be used
    */
   public CompletableFuture<ZkAclStore> open() {
-    lane.execute(
-        () -> {
-          int timeoutMs = connect.connectionTimeoutMs();
-          ScheduledTaskHandle unused =
-              lane.schedule(timeoutMs, () -> fail("no session within " + timeoutMs + " ms"));
-          createChroot();
-        });
+    lane.execute(() -> {
+      int timeoutMs = connect.connectionTimeoutMs();
+      ScheduledTaskHandle unused =
+          lane.schedule(timeoutMs, () -> fail("no session within " + timeoutMs + " ms"));
+      createChroot();
+    });
     return ready.thenCompose(connected -> store.loadAndWatch()).thenApply(loaded -> onLoaded());
   }
 
@@ -111,17 +110,16 @@ public final class AuthorizerZkSession implements AutoCloseable {
   }
 
   private void createChroot() {
-    znodes.createChroot(
-        error -> {
-          if (error == KeeperError.OK) {
-            // Issue a read to confirm that the ZooKeeper session works. Without a chroot to create,
-            // this is the session's first request.
-            znodes.exists(
-                AclChangeNotificationZnode.LITERAL_PARENT, false, read -> ready.complete(null));
-          } else {
-            fail("cannot create the chroot: " + error);
-          }
-        });
+    znodes.createChroot(error -> {
+      if (error == KeeperError.OK) {
+        // Issue a read to confirm that the ZooKeeper session works. Without a chroot to create,
+        // this is the session's first request.
+        znodes.exists(
+            AclChangeNotificationZnode.LITERAL_PARENT, false, read -> ready.complete(null));
+      } else {
+        fail("cannot create the chroot: " + error);
+      }
+    });
   }
 
   private void fail(String reason) {
@@ -136,11 +134,10 @@ public final class AuthorizerZkSession implements AutoCloseable {
 
   @Override
   public void close() {
-    lane.execute(
-        () -> {
-          closed = true;
-          znodes.close();
-        });
+    lane.execute(() -> {
+      closed = true;
+      znodes.close();
+    });
     zk.close();
     state.close();
   }

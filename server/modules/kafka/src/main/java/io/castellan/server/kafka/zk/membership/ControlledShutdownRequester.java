@@ -86,20 +86,19 @@ final class ControlledShutdownRequester {
     // may be no controller left to respond.
     timeout = lane.schedule(Math.max(MIN_TIMEOUT_MS, backoffMs), () -> retry("request timed out"));
     int attempt = attemptsLeft;
-    controllerClient.withController(
-        controllerApi -> {
-          if (controllerApi == null) {
-            sendToRemoteController(attempt);
-          } else {
-            controllerApi.controlledShutdown(
-                controllerClient.brokerId(),
-                remaining ->
-                    onAttemptResult(
-                        attempt,
-                        remaining == null ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE,
-                        remaining == null ? 0 : remaining.size()));
-          }
-        });
+    controllerClient.withController(controllerApi -> {
+      if (controllerApi == null) {
+        sendToRemoteController(attempt);
+      } else {
+        controllerApi.controlledShutdown(
+            controllerClient.brokerId(),
+            remaining ->
+                onAttemptResult(
+                    attempt,
+                    remaining == null ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE,
+                    remaining == null ? 0 : remaining.size()));
+      }
+    });
   }
 
   private void sendToRemoteController(int attempt) {
@@ -119,12 +118,11 @@ final class ControlledShutdownRequester {
           lane.execute(() -> onAttemptResult(attempt, error, remaining));
         },
         failure ->
-            lane.execute(
-                () -> {
-                  if (isCurrentAttempt(attempt)) {
-                    retry(failure.getMessage());
-                  }
-                }));
+            lane.execute(() -> {
+              if (isCurrentAttempt(attempt)) {
+                retry(failure.getMessage());
+              }
+            }));
   }
 
   private void onAttemptResult(int attempt, ErrorCode error, int remaining) {

@@ -318,14 +318,13 @@ final class DynamicConfigWatcher {
     long cutoffMs = wallClockMs.getAsLong() - NOTIFICATION_RETENTION_MS;
     seenCtimeMs
         .entrySet()
-        .removeIf(
-            seen -> {
-              boolean old = seen.getValue() < cutoffMs;
-              if (old) {
-                znodes.delete(
-                    ConfigChangeNotificationZnode.PARENT + "/" + seen.getKey(), ignored -> {});
-              }
-              return old;
-            });
+        .removeIf(seen -> {
+          boolean old = seen.getValue() < cutoffMs;
+          if (old) {
+            znodes.delete(
+                ConfigChangeNotificationZnode.PARENT + "/" + seen.getKey(), ignored -> {});
+          }
+          return old;
+        });
   }
 }

@@ -74,14 +74,13 @@ final class GroupAndTelemetryConfigWatcher {
 
   private void read(String type, Set<String> names) {
     ClusterMetadataDelta delta = new ClusterMetadataDelta();
-    loadedPaths.removeIf(
-        path -> {
-          boolean matchesType = path.startsWith(type + "/");
-          if (matchesType) {
-            delta.putConfig(ConfigPaths.parse(path), Map.of());
-          }
-          return matchesType;
-        });
+    loadedPaths.removeIf(path -> {
+      boolean matchesType = path.startsWith(type + "/");
+      if (matchesType) {
+        delta.putConfig(ConfigPaths.parse(path), Map.of());
+      }
+      return matchesType;
+    });
     reader.configs(
         EntityConfigZnode.ROOT + "/" + type,
         names,

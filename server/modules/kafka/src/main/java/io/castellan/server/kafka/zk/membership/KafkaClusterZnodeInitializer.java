@@ -77,18 +77,15 @@ final class KafkaClusterZnodeInitializer {
   }
 
   private void initialize(OptionalInt storedBrokerId, BiConsumer<String, Integer> done) {
-    znodes.createChroot(
-        error -> {
-          if (error == KeeperError.OK) {
-            createPersistentPaths(
-                () ->
-                    findClusterId(
-                        clusterId ->
-                            findBrokerId(storedBrokerId, id -> done.accept(clusterId, id))));
-          } else {
-            fail("create the chroot of zookeeper.connect", error);
-          }
-        });
+    znodes.createChroot(error -> {
+      if (error == KeeperError.OK) {
+        createPersistentPaths(() ->
+            findClusterId(
+                clusterId -> findBrokerId(storedBrokerId, id -> done.accept(clusterId, id))));
+      } else {
+        fail("create the chroot of zookeeper.connect", error);
+      }
+    });
   }
 
   /**

@@ -29,30 +29,28 @@ final class LogsWithoutId {
     Map<TopicPartition, Long> writtenMs = new HashMap<>();
     directories
         .locations()
-        .forEach(
-            (partition, directory) -> {
-              Path log = directory.directoryOf(partition);
-              if (PartitionMetadataFile.readIfValid(log) == null) {
-                writtenMs.put(partition, lastWriteMs(log));
-              }
-            });
+        .forEach((partition, directory) -> {
+          Path log = directory.directoryOf(partition);
+          if (PartitionMetadataFile.readIfValid(log) == null) {
+            writtenMs.put(partition, lastWriteMs(log));
+          }
+        });
     Set<TopicPartition> older = new HashSet<>();
     CompletableFuture<Set<TopicPartition>> done = new CompletableFuture<>();
-    lane.execute(
-        () ->
-            znodes.forEach(
-                writtenMs.entrySet(),
-                (log, next) ->
-                    znodes.exists(
-                        TopicZnode.path(log.getKey().topic()),
-                        false,
-                        topic -> {
-                          if (!topic.isOk() || topic.get().stat().ctimeMs() > log.getValue()) {
-                            older.add(log.getKey());
-                          }
-                          next.run();
-                        }),
-                () -> done.complete(older)));
+    lane.execute(() ->
+        znodes.forEach(
+            writtenMs.entrySet(),
+            (log, next) ->
+                znodes.exists(
+                    TopicZnode.path(log.getKey().topic()),
+                    false,
+                    topic -> {
+                      if (!topic.isOk() || topic.get().stat().ctimeMs() > log.getValue()) {
+                        older.add(log.getKey());
+                      }
+                      next.run();
+                    }),
+            () -> done.complete(older)));
     return await(done);
   }
 

@@ -56,15 +56,14 @@ final class RpcProducerIdAllocator implements ProducerIdBlockAllocator {
 
   @Override
   public void reserve(Consumer<@Nullable ProducerIdBlock> callback) {
-    lane.execute(
-        () -> {
-          BrokerClient client = controller.get();
-          if (client == null) {
-            zkAllocator.reserve(callback);
-          } else {
-            new Allocation(client, callback).begin();
-          }
-        });
+    lane.execute(() -> {
+      BrokerClient client = controller.get();
+      if (client == null) {
+        zkAllocator.reserve(callback);
+      } else {
+        new Allocation(client, callback).begin();
+      }
+    });
   }
 
   /** One pending request to the controller for a block of producer IDs. Owned by the lane. */

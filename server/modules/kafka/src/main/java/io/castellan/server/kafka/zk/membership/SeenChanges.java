@@ -31,23 +31,21 @@ final class SeenChanges {
     isDue = reading;
     if (!reading) {
       reading = true;
-      read(
-          now -> {
-            now.forEach((path, zxid) -> seen.merge(path, zxid, Math::max));
-            reading = false;
-            if (isDue) {
-              refresh();
-            }
-          });
+      read(now -> {
+        now.forEach((path, zxid) -> seen.merge(path, zxid, Math::max));
+        reading = false;
+        if (isDue) {
+          refresh();
+        }
+      });
     }
   }
 
   void areStored(Consumer<Boolean> done) {
-    read(
-        now ->
-            done.accept(
-                now.entrySet().stream()
-                    .allMatch(last -> last.getValue() >= seen.getOrDefault(last.getKey(), 0L))));
+    read(now ->
+        done.accept(
+            now.entrySet().stream()
+                .allMatch(last -> last.getValue() >= seen.getOrDefault(last.getKey(), 0L))));
   }
 
   private void read(Consumer<Map<String, Long>> done) {

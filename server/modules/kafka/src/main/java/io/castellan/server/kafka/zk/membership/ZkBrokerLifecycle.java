@@ -247,26 +247,22 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   @Override
   public CompletableFuture<ClusterAndBrokerId> resolveIdentity(OptionalInt storedBrokerId) {
     String storedClusterId = directories == null ? null : directories.clusterId();
-    lane.execute(
-        () ->
-            new KafkaClusterZnodeInitializer(
-                    znodes,
-                    UuidGenerator::next,
-                    membershipConfig.config().identity(),
-                    this::failStart)
-                .run(
-                    storedClusterId,
-                    storedBrokerId,
-                    (clusterId, id) -> {
-                      metadataCache.onIdentified(clusterId, id);
-                      KafkaZnodeFormatSelector.detect(
-                          znodes,
-                          membershipConfig,
-                          format -> {
-                            store.setFormat(format);
-                            identified.complete(new ClusterAndBrokerId(clusterId, id));
-                          });
-                    }));
+    lane.execute(() ->
+        new KafkaClusterZnodeInitializer(
+                znodes, UuidGenerator::next, membershipConfig.config().identity(), this::failStart)
+            .run(
+                storedClusterId,
+                storedBrokerId,
+                (clusterId, id) -> {
+                  metadataCache.onIdentified(clusterId, id);
+                  KafkaZnodeFormatSelector.detect(
+                      znodes,
+                      membershipConfig,
+                      format -> {
+                        store.setFormat(format);
+                        identified.complete(new ClusterAndBrokerId(clusterId, id));
+                      });
+                }));
     return identified;
   }
 
@@ -300,10 +296,9 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   public void onLogsLoaded(ReplicaManager logs) {
     logs.epochGuard().enable();
     logs.strays()
-        .adoptOnly(
-            role ->
-                role.isr().contains(metadataCache.brokerId())
-                    || !olderThanTopic.contains(role.topicPartition()));
+        .adoptOnly(role ->
+            role.isr().contains(metadataCache.brokerId())
+                || !olderThanTopic.contains(role.topicPartition()));
   }
 
   @Override
@@ -318,10 +313,9 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   @Override
   public CompletableFuture<Void> loadUserConfigs() {
     CompletableFuture<Void> loaded = new CompletableFuture<>();
-    lane.execute(
-        () ->
-            new KafkaClusterZnodeReader(znodes)
-                .users(users -> metadataCache.publishNow(users, () -> loaded.complete(null))));
+    lane.execute(() ->
+        new KafkaClusterZnodeReader(znodes)
+            .users(users -> metadataCache.publishNow(users, () -> loaded.complete(null))));
     return loaded;
   }
 
@@ -403,11 +397,10 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   /** Gives up the registration and the controller role, as the end of the session would. */
   @Override
   public void setFenced(boolean wanted) {
-    lane.execute(
-        () -> {
-          fenced = wanted;
-          applyFencing(requireNonNull(membership));
-        });
+    lane.execute(() -> {
+      fenced = wanted;
+      applyFencing(requireNonNull(membership));
+    });
   }
 
   private void applyFencing(Membership membership) {
@@ -425,28 +418,26 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   @Override
   public CompletableFuture<Long> nextProducerId() {
     CompletableFuture<Long> next = new CompletableFuture<>();
-    lane.execute(
-        () ->
-            znodes.read(
-                ProducerIdBlockZnode.PATH,
-                false,
-                result ->
-                    next.complete(
-                        Objects.requireNonNullElse(
-                            KafkaClusterZnodeReader.parseOrNull(
-                                result, node -> ProducerIdBlockZnode.nextId(node.data())),
-                            -1L))));
+    lane.execute(() ->
+        znodes.read(
+            ProducerIdBlockZnode.PATH,
+            false,
+            result ->
+                next.complete(
+                    Objects.requireNonNullElse(
+                        KafkaClusterZnodeReader.parseOrNull(
+                            result, node -> ProducerIdBlockZnode.nextId(node.data())),
+                        -1L))));
     return next;
   }
 
   @Override
   public void updateRegistration() {
-    lane.execute(
-        () -> {
-          if (membership != null && !closed) {
-            membership.registration.update();
-          }
-        });
+    lane.execute(() -> {
+      if (membership != null && !closed) {
+        membership.registration.update();
+      }
+    });
   }
 
   @Override
@@ -521,12 +512,11 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   /** Closes the ZooKeeper session, which removes the registration. Waits at most one second. */
   @Override
   public void close() {
-    lane.execute(
-        () -> {
-          closed = true;
-          znodes.close();
-          controllerClient.close();
-        });
+    lane.execute(() -> {
+      closed = true;
+      znodes.close();
+      controllerClient.close();
+    });
     if (abandonsSession) {
       zk.abandon();
     } else if (zk.closeAndConfirm()) {
@@ -655,21 +645,20 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
             metadataCache.currentImage().clusterId(),
             recorder.started(),
             hasThisRun ->
-                changes.areStored(
-                    hasChanges -> {
-                      if (closed || expiration != expirations) {
-                        return;
-                      }
-                      boolean isCurrent = hasThisRun && hasChanges;
-                      zk.acceptOlderServer(!isCurrent);
-                      znodes.releaseWrites(isCurrent);
-                      if (isCurrent) {
-                        startSession(membership);
-                      } else {
-                        log.error(Fault.METADATA_WENT_BACK.text());
-                        lane.schedule(REJOIN_RETRY_MS, () -> rejoin(membership, expiration));
-                      }
-                    }));
+                changes.areStored(hasChanges -> {
+                  if (closed || expiration != expirations) {
+                    return;
+                  }
+                  boolean isCurrent = hasThisRun && hasChanges;
+                  zk.acceptOlderServer(!isCurrent);
+                  znodes.releaseWrites(isCurrent);
+                  if (isCurrent) {
+                    startSession(membership);
+                  } else {
+                    log.error(Fault.METADATA_WENT_BACK.text());
+                    lane.schedule(REJOIN_RETRY_MS, () -> rejoin(membership, expiration));
+                  }
+                }));
   }
 
   private ZkRunStore runs() {

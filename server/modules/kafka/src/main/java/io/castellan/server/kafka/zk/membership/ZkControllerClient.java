@@ -90,14 +90,13 @@ public final class ZkControllerClient implements ControllerClient {
 
   @Override
   public void withController(Consumer<@Nullable ActiveController> action) {
-    lane.execute(
-        () -> {
-          ControllerStateMachineRunner driver = driver();
-          action.accept(
-              driver != null && driver.isActive()
-                  ? new ActiveZkController(driver, store::producerIdBlocks, metadataCache::image)
-                  : null);
-        });
+    lane.execute(() -> {
+      ControllerStateMachineRunner driver = driver();
+      action.accept(
+          driver != null && driver.isActive()
+              ? new ActiveZkController(driver, store::producerIdBlocks, metadataCache::image)
+              : null);
+    });
   }
 
   @Override

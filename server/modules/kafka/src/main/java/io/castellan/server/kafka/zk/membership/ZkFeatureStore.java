@@ -50,18 +50,17 @@ public final class ZkFeatureStore implements FeatureStore {
 
   @Override
   public void readSupportedFeatures(Consumer<@Nullable List<Map<String, FeatureRange>>> done) {
-    lane.execute(
-        () ->
-            znodes.children(
-                BrokerZnode.PARENT,
-                false,
-                result -> {
-                  if (result.isOk()) {
-                    readSupportedFeatures(result.get().children(), done);
-                  } else {
-                    done.accept(null);
-                  }
-                }));
+    lane.execute(() ->
+        znodes.children(
+            BrokerZnode.PARENT,
+            false,
+            result -> {
+              if (result.isOk()) {
+                readSupportedFeatures(result.get().children(), done);
+              } else {
+                done.accept(null);
+              }
+            }));
   }
 
   private void readSupportedFeatures(
@@ -90,28 +89,26 @@ public final class ZkFeatureStore implements FeatureStore {
   public void set(
       FinalizedFeatures expected, Map<String, Integer> levels, Consumer<ErrorCode> done) {
     byte[] data = new FeatureZnode(true, levels).encode(format);
-    lane.execute(
-        () ->
-            znodes.write(
-                FeatureZnode.PATH,
-                data,
-                (int) expected.epoch(),
-                written -> {
-                  if (written.isOk()) {
-                    ClusterMetadataDelta delta = new ClusterMetadataDelta();
-                    delta.setFeatures(
-                        new FinalizedFeatures(written.get().stat().version(), levels));
-                    publish.accept(delta);
-                    // Update this broker's metadata cache before responding, because the client may
-                    // describe the features right after the response.
-                    flushPublished.run();
-                    done.accept(ErrorCode.NONE);
-                  } else {
-                    done.accept(
-                        written.error() == KeeperError.BAD_VERSION
-                            ? ErrorCode.INVALID_UPDATE_VERSION
-                            : ErrorCode.REQUEST_TIMED_OUT);
-                  }
-                }));
+    lane.execute(() ->
+        znodes.write(
+            FeatureZnode.PATH,
+            data,
+            (int) expected.epoch(),
+            written -> {
+              if (written.isOk()) {
+                ClusterMetadataDelta delta = new ClusterMetadataDelta();
+                delta.setFeatures(new FinalizedFeatures(written.get().stat().version(), levels));
+                publish.accept(delta);
+                // Update this broker's metadata cache before responding, because the client may
+                // describe the features right after the response.
+                flushPublished.run();
+                done.accept(ErrorCode.NONE);
+              } else {
+                done.accept(
+                    written.error() == KeeperError.BAD_VERSION
+                        ? ErrorCode.INVALID_UPDATE_VERSION
+                        : ErrorCode.REQUEST_TIMED_OUT);
+              }
+            }));
   }
 }

@@ -60,14 +60,13 @@ record ZkRunStore(RetryingZkClient znodes, Lane lane, int brokerId) implements R
   private boolean hasOther(String parent, String prefix) throws Exception {
     Predicate<String> isOther = name -> name.startsWith(prefix) && !name.equals(prefix + brokerId);
     CompletableFuture<Boolean> found = new CompletableFuture<>();
-    lane.execute(
-        () ->
-            znodes.children(
-                parent,
-                false,
-                names ->
-                    found.complete(
-                        !names.isOk() || names.get().children().stream().anyMatch(isOther))));
+    lane.execute(() ->
+        znodes.children(
+            parent,
+            false,
+            names ->
+                found.complete(
+                    !names.isOk() || names.get().children().stream().anyMatch(isOther))));
     return await(found);
   }
 
@@ -75,9 +74,8 @@ record ZkRunStore(RetryingZkClient znodes, Lane lane, int brokerId) implements R
   public CompletableFuture<Boolean> hasStopped(int peer) {
     return new ZkRunStore(znodes, lane, peer)
         .lastRun()
-        .thenApply(
-            run ->
-                run.directories().values().stream().anyMatch(entry -> !entry.digest().isEmpty()));
+        .thenApply(run ->
+            run.directories().values().stream().anyMatch(entry -> !entry.digest().isEmpty()));
   }
 
   @Override
@@ -89,13 +87,12 @@ record ZkRunStore(RetryingZkClient znodes, Lane lane, int brokerId) implements R
   public CompletableFuture<Boolean> record(BrokerRun run, boolean wasIdle) {
     CompletableFuture<KeeperError> written = new CompletableFuture<>();
     lane.execute(() -> znodes.put(path(), run.text().getBytes(UTF_8), written::complete));
-    return written.thenApply(
-        error -> {
-          if (error != KeeperError.OK) {
-            log.warn("Cannot record this run in ZooKeeper path={} error={}", path(), error);
-          }
-          return error == KeeperError.OK;
-        });
+    return written.thenApply(error -> {
+      if (error != KeeperError.OK) {
+        log.warn("Cannot record this run in ZooKeeper path={} error={}", path(), error);
+      }
+      return error == KeeperError.OK;
+    });
   }
 
   /** Finds out on the lane whether ZooKeeper is still this cluster's, and has this run. */

@@ -98,20 +98,19 @@ public final class ZkTopicStore implements TopicStore {
 
   private void listTopics(
       Consumer<List<String>> onListed, Consumer<BrokerClusterJoinException> onFailure) {
-    lane.execute(
-        () ->
-            znodes.children(
-                TopicZnode.PARENT,
-                false,
-                topics -> {
-                  if (topics.isOk()) {
-                    onListed.accept(topics.get().children());
-                  } else {
-                    onFailure.accept(
-                        new BrokerClusterJoinException(
-                            "Cannot list topics in ZooKeeper (" + topics.error() + ")"));
-                  }
-                }));
+    lane.execute(() ->
+        znodes.children(
+            TopicZnode.PARENT,
+            false,
+            topics -> {
+              if (topics.isOk()) {
+                onListed.accept(topics.get().children());
+              } else {
+                onFailure.accept(
+                    new BrokerClusterJoinException(
+                        "Cannot list topics in ZooKeeper (" + topics.error() + ")"));
+              }
+            }));
   }
 
   private static void addReplicas(
@@ -148,16 +147,15 @@ public final class ZkTopicStore implements TopicStore {
       CompletableFuture<Map<TopicPartition, AssignedReplica>> found) {
     failOnExpiry(znodes.sessionId(), found);
     KafkaClusterZnodeReader reader = new KafkaClusterZnodeReader(znodes);
-    reader.brokers(
-        brokers ->
-            reader.topics(
-                names,
-                Map.of(),
-                topics -> {
-                  Map<TopicPartition, AssignedReplica> assigned = new HashMap<>();
-                  topics.forEach(topic -> addReplicas(brokerId, topic, brokers, assigned));
-                  found.complete(assigned);
-                }));
+    reader.brokers(brokers ->
+        reader.topics(
+            names,
+            Map.of(),
+            topics -> {
+              Map<TopicPartition, AssignedReplica> assigned = new HashMap<>();
+              topics.forEach(topic -> addReplicas(brokerId, topic, brokers, assigned));
+              found.complete(assigned);
+            }));
   }
 
   /** The reader gives no partial result, and so none at all if its session expires. */
@@ -181,15 +179,14 @@ public final class ZkTopicStore implements TopicStore {
       SortedMap<Integer, List<Integer>> replicas,
       Map<String, String> config,
       Consumer<ErrorCode> done) {
-    lane.execute(
-        () ->
-            withRoom(
-                topic,
-                true,
-                replicas,
-                config,
-                done,
-                reserved -> createRegardless(topic, replicas, config, reserved)));
+    lane.execute(() ->
+        withRoom(
+            topic,
+            true,
+            replicas,
+            config,
+            done,
+            reserved -> createRegardless(topic, replicas, config, reserved)));
   }
 
   @Override
@@ -225,19 +222,18 @@ public final class ZkTopicStore implements TopicStore {
           configs.close();
         };
     int last = replicas.lastKey();
-    write.accept(
-        error -> {
-          if (error == ErrorCode.NONE) {
-            metadataCache.awaitImage(
-                image -> image.partition(topic, last) != null,
-                RESERVATION_MS,
-                image -> release.run(),
-                release);
-          } else {
-            release.run();
-          }
-          done.accept(error);
-        });
+    write.accept(error -> {
+      if (error == ErrorCode.NONE) {
+        metadataCache.awaitImage(
+            image -> image.partition(topic, last) != null,
+            RESERVATION_MS,
+            image -> release.run(),
+            release);
+      } else {
+        release.run();
+      }
+      done.accept(error);
+    });
   }
 
   @Override
@@ -250,14 +246,13 @@ public final class ZkTopicStore implements TopicStore {
     replicas.forEach((n, ids) -> partitions.put(n, ReplicaAssignment.of(ids)));
     TopicAssignment znode =
         new TopicAssignment(partitions, format.topicIds() ? UuidGenerator.next() : null);
-    lane.execute(
-        () -> {
-          if (isMarkedForDeletion(topic)) {
-            done.accept(ErrorCode.TOPIC_ALREADY_EXISTS);
-          } else {
-            createAtomically(topic, znode, config, error -> onCreateResult(topic, error, done));
-          }
-        });
+    lane.execute(() -> {
+      if (isMarkedForDeletion(topic)) {
+        done.accept(ErrorCode.TOPIC_ALREADY_EXISTS);
+      } else {
+        createAtomically(topic, znode, config, error -> onCreateResult(topic, error, done));
+      }
+    });
   }
 
   private void onCreateResult(String topic, ErrorCode error, Consumer<ErrorCode> done) {
@@ -438,15 +433,14 @@ public final class ZkTopicStore implements TopicStore {
   @Override
   public void addPartitions(
       String topic, SortedMap<Integer, List<Integer>> added, Consumer<ErrorCode> done) {
-    lane.execute(
-        () ->
-            withRoom(
-                topic,
-                false,
-                added,
-                Map.of(),
-                done,
-                reserved -> addPartitionsOnLane(topic, added, reserved)));
+    lane.execute(() ->
+        withRoom(
+            topic,
+            false,
+            added,
+            Map.of(),
+            done,
+            reserved -> addPartitionsOnLane(topic, added, reserved)));
   }
 
   private void addPartitionsOnLane(

@@ -114,9 +114,8 @@ public final class KafkaClusterZnodeReader {
         Map<Integer, StoredTopic.VersionedState> states = new HashMap<>();
         topic
             .partitions()
-            .forEach(
-                partition ->
-                    expectedStates.add(new StateRead(name, partition.partition(), states)));
+            .forEach(partition ->
+                expectedStates.add(new StateRead(name, partition.partition(), states)));
         prefetched.put(name, states);
       }
     }

@@ -362,18 +362,16 @@ public final class RetryingZkClient {
 
   private <T> void retryOnConnectionLoss(
       Consumer<Consumer<ZkOperationResult<T>>> operation, Consumer<ZkOperationResult<T>> done) {
-    operation.accept(
-        result -> {
-          if (result.error() == KeeperError.CONNECTION_LOSS && !closed) {
-            retryOnConnectionLoss(operation, done);
-          } else if (result.error() == KeeperError.SYSTEM_ERROR) {
-            // Castellan's ZooKeeper reports a full heap so. To the broker it is one more quota.
-            invokeCallback(
-                new ZkOperationResult<>(KeeperError.QUOTA_EXCEEDED, result.value()), done);
-          } else {
-            invokeCallback(result, done);
-          }
-        });
+    operation.accept(result -> {
+      if (result.error() == KeeperError.CONNECTION_LOSS && !closed) {
+        retryOnConnectionLoss(operation, done);
+      } else if (result.error() == KeeperError.SYSTEM_ERROR) {
+        // Castellan's ZooKeeper reports a full heap so. To the broker it is one more quota.
+        invokeCallback(new ZkOperationResult<>(KeeperError.QUOTA_EXCEEDED, result.value()), done);
+      } else {
+        invokeCallback(result, done);
+      }
+    });
   }
 
   /**

@@ -105,11 +105,10 @@ public final class ZkAclStore implements AclStore {
 
   /** Loads the ACLs and starts tracking changes. The future completes when all ACLs are loaded. */
   public CompletableFuture<Void> loadAndWatch() {
-    lane.execute(
-        () -> {
-          watching = true;
-          start();
-        });
+    lane.execute(() -> {
+      watching = true;
+      start();
+    });
     return initialLoad;
   }
 
@@ -239,11 +238,10 @@ public final class ZkAclStore implements AclStore {
   private void publish(Runnable done) {
     if (!publishScheduled) {
       publishScheduled = true;
-      lane.execute(
-          () -> {
-            publishScheduled = false;
-            snapshot = KafkaAclSnapshot.of(acls);
-          });
+      lane.execute(() -> {
+        publishScheduled = false;
+        snapshot = KafkaAclSnapshot.of(acls);
+      });
     }
     lane.execute(done);
   }
@@ -441,17 +439,16 @@ public final class ZkAclStore implements AclStore {
       UnaryOperator<Set<KafkaAclEntry>> updater,
       Consumer<ErrorCode> done) {
     Account reserved = state.open(StateKind.ACLS);
-    lane.execute(
-        () ->
-            updateOnLane(
-                pattern,
-                updater,
-                null,
-                reserved,
-                error -> {
-                  reserved.close();
-                  done.accept(error);
-                }));
+    lane.execute(() ->
+        updateOnLane(
+            pattern,
+            updater,
+            null,
+            reserved,
+            error -> {
+              reserved.close();
+              done.accept(error);
+            }));
   }
 
   /**

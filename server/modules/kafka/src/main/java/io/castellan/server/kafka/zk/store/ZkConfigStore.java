@@ -72,33 +72,32 @@ public final class ZkConfigStore implements ConfigStore {
   public void read(ConfigEntity entity, BiConsumer<ErrorCode, VersionedConfig> done) {
     String path = EntityConfigZnode.path(entity);
     VersionedConfig empty = new VersionedConfig(Map.of(), NO_ZNODE);
-    lane.execute(
-        () ->
-            znodes.read(
-                path,
-                false,
-                read -> {
-                  if (read.error() == KeeperError.NO_NODE) {
-                    done.accept(ErrorCode.NONE, empty);
-                    return;
-                  }
-                  if (!read.isOk()) {
-                    done.accept(ZkToKafkaErrorMapper.toErrorCode(read.error()), empty);
-                    return;
-                  }
-                  VersionedConfig current;
-                  try {
-                    Map<String, String> config = EntityConfigZnode.decode(path, read.get().data());
-                    current = new VersionedConfig(config, read.get().stat().version());
-                  } catch (MalformedKafkaZnodeException e) {
-                    log.error(
-                        "Cannot alter a config because its znode cannot be parsed. Correct it; without it the defaults apply, and a shorter retention deletes records: {}",
-                        e.getMessage());
-                    done.accept(ErrorCode.UNKNOWN_SERVER_ERROR, empty);
-                    return;
-                  }
-                  done.accept(ErrorCode.NONE, current);
-                }));
+    lane.execute(() ->
+        znodes.read(
+            path,
+            false,
+            read -> {
+              if (read.error() == KeeperError.NO_NODE) {
+                done.accept(ErrorCode.NONE, empty);
+                return;
+              }
+              if (!read.isOk()) {
+                done.accept(ZkToKafkaErrorMapper.toErrorCode(read.error()), empty);
+                return;
+              }
+              VersionedConfig current;
+              try {
+                Map<String, String> config = EntityConfigZnode.decode(path, read.get().data());
+                current = new VersionedConfig(config, read.get().stat().version());
+              } catch (MalformedKafkaZnodeException e) {
+                log.error(
+                    "Cannot alter a config because its znode cannot be parsed. Correct it; without it the defaults apply, and a shorter retention deletes records: {}",
+                    e.getMessage());
+                done.accept(ErrorCode.UNKNOWN_SERVER_ERROR, empty);
+                return;
+              }
+              done.accept(ErrorCode.NONE, current);
+            }));
   }
 
   @Override
@@ -124,22 +123,21 @@ public final class ZkConfigStore implements ConfigStore {
               done.accept(error);
             });
     boolean keepWhenEmpty = entity.isTopic() || entity.isBroker();
-    lane.execute(
-        () -> {
-          boolean isNew = expected.config().isEmpty() && !entity.isBroker();
-          if (!(isNew ? reserved.admitsNew(growth) : reserved.admitsGrowth(growth))) {
-            done.accept(ErrorCode.POLICY_VIOLATION);
-            return;
-          }
-          reserved.add(Math.max(0, growth));
-          if (config.isEmpty() && !keepWhenEmpty && expected.version() != NO_ZNODE) {
-            remove(replacement);
-          } else if (expected.version() == NO_ZNODE) {
-            create(replacement);
-          } else {
-            write(replacement);
-          }
-        });
+    lane.execute(() -> {
+      boolean isNew = expected.config().isEmpty() && !entity.isBroker();
+      if (!(isNew ? reserved.admitsNew(growth) : reserved.admitsGrowth(growth))) {
+        done.accept(ErrorCode.POLICY_VIOLATION);
+        return;
+      }
+      reserved.add(Math.max(0, growth));
+      if (config.isEmpty() && !keepWhenEmpty && expected.version() != NO_ZNODE) {
+        remove(replacement);
+      } else if (expected.version() == NO_ZNODE) {
+        create(replacement);
+      } else {
+        write(replacement);
+      }
+    });
   }
 
   @Override

@@ -90,24 +90,21 @@ public final class ZkConsumerOffsetStore implements LegacyZkOffsetStorage {
   @Override
   public void fetch(String group, TopicPartition partition, BiConsumer<ErrorCode, Long> done) {
     String path = ConsumerOffsetZnode.path(group, partition.topic(), partition.partition());
-    lane.execute(
-        () ->
-            znodes.read(
-                path,
-                false,
-                read -> {
-                  if (read.error() == KeeperError.NO_NODE) {
-                    done.accept(ErrorCode.NONE, -1L);
-                  } else if (read.isOk()) {
-                    parse(path, read.get().data(), done);
-                  } else {
-                    log.warn(
-                        "Failed to read offset from ZooKeeper path={} error={}",
-                        path,
-                        read.error());
-                    done.accept(ErrorCode.UNKNOWN_SERVER_ERROR, -1L);
-                  }
-                }));
+    lane.execute(() ->
+        znodes.read(
+            path,
+            false,
+            read -> {
+              if (read.error() == KeeperError.NO_NODE) {
+                done.accept(ErrorCode.NONE, -1L);
+              } else if (read.isOk()) {
+                parse(path, read.get().data(), done);
+              } else {
+                log.warn(
+                    "Failed to read offset from ZooKeeper path={} error={}", path, read.error());
+                done.accept(ErrorCode.UNKNOWN_SERVER_ERROR, -1L);
+              }
+            }));
   }
 
   private static void parse(String path, byte @Nullable [] data, BiConsumer<ErrorCode, Long> done) {

@@ -71,11 +71,10 @@ public final class ZkDelegationTokenStore implements TokenStore {
   @Override
   public CompletableFuture<Void> loadAndWatch() {
     CompletableFuture<Void> loaded = new CompletableFuture<>();
-    lane.execute(
-        () -> {
-          watching = true;
-          start(() -> loaded.complete(null));
-        });
+    lane.execute(() -> {
+      watching = true;
+      start(() -> loaded.complete(null));
+    });
     return loaded;
   }
 
@@ -239,62 +238,59 @@ public final class ZkDelegationTokenStore implements TokenStore {
     String path = DelegationTokenZnode.path(token.id());
     byte[] data = DelegationTokenZnode.encode(token);
     if (!isNew) {
-      lane.execute(
-          () ->
-              znodes.write(
-                  path,
-                  data,
-                  -1,
-                  written -> {
-                    if (written.error() == KeeperError.NO_NODE) {
-                      done.accept(ErrorCode.DELEGATION_TOKEN_NOT_FOUND);
-                    } else {
-                      onWritten(written.error(), token.id(), () -> cachePut(token), done);
-                    }
-                  }));
-      return;
-    }
-    lane.execute(
-        () -> {
-          Account reserved = state.open(StateKind.ACLS);
-          long growth = heapBytes(token);
-          if (!reserved.admitsNew(growth)) {
-            done.accept(ErrorCode.POLICY_VIOLATION);
-            return;
-          }
-          reserved.add(growth);
-          znodes.put(
+      lane.execute(() ->
+          znodes.write(
               path,
               data,
-              error ->
-                  onWritten(
-                      error,
-                      token.id(),
-                      () -> cachePut(token),
-                      outcome -> {
-                        reserved.close();
-                        if (error == KeeperError.OK && outcome == ErrorCode.POLICY_VIOLATION) {
-                          cacheRemove(token.id());
-                          znodes.restore(path, null, () -> done.accept(outcome));
-                        } else {
-                          done.accept(outcome);
-                        }
-                      }));
-        });
+              -1,
+              written -> {
+                if (written.error() == KeeperError.NO_NODE) {
+                  done.accept(ErrorCode.DELEGATION_TOKEN_NOT_FOUND);
+                } else {
+                  onWritten(written.error(), token.id(), () -> cachePut(token), done);
+                }
+              }));
+      return;
+    }
+    lane.execute(() -> {
+      Account reserved = state.open(StateKind.ACLS);
+      long growth = heapBytes(token);
+      if (!reserved.admitsNew(growth)) {
+        done.accept(ErrorCode.POLICY_VIOLATION);
+        return;
+      }
+      reserved.add(growth);
+      znodes.put(
+          path,
+          data,
+          error ->
+              onWritten(
+                  error,
+                  token.id(),
+                  () -> cachePut(token),
+                  outcome -> {
+                    reserved.close();
+                    if (error == KeeperError.OK && outcome == ErrorCode.POLICY_VIOLATION) {
+                      cacheRemove(token.id());
+                      znodes.restore(path, null, () -> done.accept(outcome));
+                    } else {
+                      done.accept(outcome);
+                    }
+                  }));
+    });
   }
 
   @Override
   public void remove(String id, Consumer<ErrorCode> done) {
-    lane.execute(
-        () ->
-            znodes.delete(
-                DelegationTokenZnode.path(id),
-                error ->
-                    onWritten(
-                        error == KeeperError.NO_NODE ? KeeperError.OK : error,
-                        id,
-                        () -> cacheRemove(id),
-                        done)));
+    lane.execute(() ->
+        znodes.delete(
+            DelegationTokenZnode.path(id),
+            error ->
+                onWritten(
+                    error == KeeperError.NO_NODE ? KeeperError.OK : error,
+                    id,
+                    () -> cacheRemove(id),
+                    done)));
   }
 
   private void onWritten(

@@ -49,23 +49,22 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
       Uuid topicId,
       IsrChange change,
       Consumer<AlterPartitionResult> callback) {
-    lane.execute(
-        () -> {
-          // Set a timeout, because a ZooKeeper operation may never complete if its session has
-          // expired.
-          AtomicBoolean completed = new AtomicBoolean();
-          ScheduledTaskHandle timeout =
-              lane.schedule(
-                  TIMEOUT_MS,
-                  () -> completeOnce(completed, callback, new AlterPartitionResult.Unknown()));
-          read(
-              topicPartition,
-              change,
-              outcome -> {
-                timeout.cancel();
-                completeOnce(completed, callback, outcome);
-              });
-        });
+    lane.execute(() -> {
+      // Set a timeout, because a ZooKeeper operation may never complete if its session has
+      // expired.
+      AtomicBoolean completed = new AtomicBoolean();
+      ScheduledTaskHandle timeout =
+          lane.schedule(
+              TIMEOUT_MS,
+              () -> completeOnce(completed, callback, new AlterPartitionResult.Unknown()));
+      read(
+          topicPartition,
+          change,
+          outcome -> {
+            timeout.cancel();
+            completeOnce(completed, callback, outcome);
+          });
+    });
   }
 
   private static void completeOnce(

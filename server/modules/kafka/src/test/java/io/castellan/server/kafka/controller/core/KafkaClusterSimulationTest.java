@@ -224,18 +224,17 @@ final class KafkaClusterSimulationTest {
       Map<TopicPartition, Long> committed = new HashMap<>();
       before.keySet().forEach(partition -> committed.put(partition, highWatermark(partition)));
       scheduler.runUntil(scheduler.nowMs() + 1_000);
-      before.forEach(
-          (partition, old) -> {
-            PartitionState now = state(partition);
-            check(
-                !fault.isOneDirectional() || now.leader() == old.leader(),
-                partition + " has moved from a running leader: " + now);
-            check(
-                old.isr().stream().filter(id -> id != fault.victim()).count() < MIN_ISR
-                    || (!isolated && isStranded(old, fault))
-                    || highWatermark(partition) > requireNonNull(committed.get(partition)),
-                partition + " takes no writes: " + old + " became " + now);
-          });
+      before.forEach((partition, old) -> {
+        PartitionState now = state(partition);
+        check(
+            !fault.isOneDirectional() || now.leader() == old.leader(),
+            partition + " has moved from a running leader: " + now);
+        check(
+            old.isr().stream().filter(id -> id != fault.victim()).count() < MIN_ISR
+                || (!isolated && isStranded(old, fault))
+                || highWatermark(partition) > requireNonNull(committed.get(partition)),
+            partition + " takes no writes: " + old + " became " + now);
+      });
 
       scheduler.links = LinkFault.NONE;
       if (isolated) {
@@ -552,42 +551,40 @@ final class KafkaClusterSimulationTest {
       topic
           .assignment()
           .partitions()
-          .forEach(
-              (number, assignment) -> {
-                TopicPartition partition = new TopicPartition(name, number);
-                StoredTopic.VersionedState stored = zooKeeper.states.get(partition);
-                PartitionState state =
-                    requireNonNull(stored, partition + " never had a leader").state();
-                check(
-                    !assignment.isBeingReassigned(),
-                    partition + " is still being reassigned: " + assignment);
-                check(
-                    new HashSet<>(state.isr()).equals(new HashSet<>(assignment.replicas())),
-                    partition
-                        + " has an incomplete ISR: "
-                        + stored
-                        + ", assigned to "
-                        + assignment
-                        + brokers.values().stream()
-                            .map(broker -> "\n" + broker.id + broker.replicas().get(partition))
-                            .toList());
-                SimulatedPartitionReplica leader =
-                    requireNonNull(
-                            brokers.get(state.leader()), partition + " has no leader: " + state)
-                        .replicas()
-                        .get(partition);
-                check(
-                    leader != null && leader.leader == state.leader(),
-                    partition + " has a leader that is not acting as leader: " + state);
-                for (int id : assignment.replicas()) {
-                  SimulatedPartitionReplica replica =
-                      requireNonNull(brokers.get(id)).replicas().get(partition);
-                  check(
-                      replica != null
-                          && replica.log.entries().equals(requireNonNull(leader).log.entries()),
-                      partition + " has a log on broker " + id + " that differs from the leader's");
-                }
-              });
+          .forEach((number, assignment) -> {
+            TopicPartition partition = new TopicPartition(name, number);
+            StoredTopic.VersionedState stored = zooKeeper.states.get(partition);
+            PartitionState state =
+                requireNonNull(stored, partition + " never had a leader").state();
+            check(
+                !assignment.isBeingReassigned(),
+                partition + " is still being reassigned: " + assignment);
+            check(
+                new HashSet<>(state.isr()).equals(new HashSet<>(assignment.replicas())),
+                partition
+                    + " has an incomplete ISR: "
+                    + stored
+                    + ", assigned to "
+                    + assignment
+                    + brokers.values().stream()
+                        .map(broker -> "\n" + broker.id + broker.replicas().get(partition))
+                        .toList());
+            SimulatedPartitionReplica leader =
+                requireNonNull(brokers.get(state.leader()), partition + " has no leader: " + state)
+                    .replicas()
+                    .get(partition);
+            check(
+                leader != null && leader.leader == state.leader(),
+                partition + " has a leader that is not acting as leader: " + state);
+            for (int id : assignment.replicas()) {
+              SimulatedPartitionReplica replica =
+                  requireNonNull(brokers.get(id)).replicas().get(partition);
+              check(
+                  replica != null
+                      && replica.log.entries().equals(requireNonNull(leader).log.entries()),
+                  partition + " has a log on broker " + id + " that differs from the leader's");
+            }
+          });
     }
   }
 }

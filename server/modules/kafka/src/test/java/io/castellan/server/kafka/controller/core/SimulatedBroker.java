@@ -485,12 +485,11 @@ final class SimulatedBroker {
               change.partitionEpoch(),
               false,
               legacy);
-      toController.send(
-          () ->
-              activeController.alterPartition(
-                  request,
-                  brokerEpoch,
-                  result -> onIsrChangeResponse(partition, replica, change, attempt, result)));
+      toController.send(() ->
+          activeController.alterPartition(
+              request,
+              brokerEpoch,
+              result -> onIsrChangeResponse(partition, replica, change, attempt, result)));
     }
     if (scheduler.injectedBug == KafkaSimulationInjectedBug.IGNORES_PENDING_ISR) {
       replica.isrTracker.onRejected(change, now());

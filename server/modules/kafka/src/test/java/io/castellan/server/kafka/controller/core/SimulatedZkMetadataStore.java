@@ -60,25 +60,23 @@ final class SimulatedZkMetadataStore {
     Session(Consumer<Object> onEvent) {
       watcher =
           event ->
-              toClient.send(
-                  () -> {
-                    if (!expired) {
-                      onEvent.accept(event);
-                    }
-                  });
+              toClient.send(() -> {
+                if (!expired) {
+                  onEvent.accept(event);
+                }
+              });
       watchers.add(watcher);
     }
 
     <T> void call(Supplier<T> operation, Consumer<T> callback) {
-      toServer.send(
-          () -> {
-            if (!expired) {
-              T result = operation.get();
-              toClient.send(
-                  // A response that is already in flight is delivered even if the session expires.
-                  () -> callback.accept(result));
-            }
-          });
+      toServer.send(() -> {
+        if (!expired) {
+          T result = operation.get();
+          toClient.send(
+              // A response that is already in flight is delivered even if the session expires.
+              () -> callback.accept(result));
+        }
+      });
     }
 
     void expire() {

@@ -144,9 +144,8 @@ public final class StopQuestions {
             PeerReports.of(responding.stream().map(id -> report(state, id)).toList()),
             Map.of());
     return state.partitions.stream()
-        .map(
-            each ->
-                survey.partition(each.name, each.leader, each.replicas, each.isr, id -> MIN_ISR))
+        .map(each ->
+            survey.partition(each.name, each.leader, each.replicas, each.isr, id -> MIN_ISR))
         .reduce(verdict, StopVerdict::and)
         .and(survey.controller());
   }

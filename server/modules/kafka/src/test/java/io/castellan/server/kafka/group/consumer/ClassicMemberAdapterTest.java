@@ -98,11 +98,10 @@ class ClassicMemberAdapterTest {
             false,
             false);
     List<ClassicJoinGroupResult> responses = new ArrayList<>();
-    simulator.withShard(
-        (shard, out) ->
-            shard
-                .classic()
-                .join(ConsumerGroupSimulator.GROUP, request, responses::add, simulator.nowMs, out));
+    simulator.withShard((shard, out) ->
+        shard
+            .classic()
+            .join(ConsumerGroupSimulator.GROUP, request, responses::add, simulator.nowMs, out));
     while (!simulator.isIdle()) {
       simulator.step();
     }

@@ -201,11 +201,10 @@ final class ConsumerGroupSimulator {
       regexes.stream()
           .limit(regexResolutionLimit)
           .takeWhile(regex -> !regex.equals(stuckRegex))
-          .forEach(
-              regex ->
-                  found.put(
-                      regex,
-                      image.topics().keySet().stream().filter(regex::contains).sorted().toList()));
+          .forEach(regex ->
+              found.put(
+                  regex,
+                  image.topics().keySet().stream().filter(regex::contains).sorted().toList()));
       pendingResolutions.add(
           () -> withGroup((group, out) -> group.onRegexesResolved(found, nowMs, out), false));
     }
@@ -251,18 +250,17 @@ final class ConsumerGroupSimulator {
             List.of(
                 new CommitOffsetsRequest.Offset(
                     partition, new CommittedOffset(offset, -1, "", nowMs, -1))));
-    withShard(
-        (target, out) ->
-            target.commit(
-                GROUP,
-                request,
-                codes -> {
-                  if (codes.get(0) == ErrorCode.NONE) {
-                    committed.put(partition, offset);
-                  }
-                },
-                nowMs,
-                out));
+    withShard((target, out) ->
+        target.commit(
+            GROUP,
+            request,
+            codes -> {
+              if (codes.get(0) == ErrorCode.NONE) {
+                committed.put(partition, offset);
+              }
+            },
+            nowMs,
+            out));
   }
 
   private void applyEffects(CoordinatorResult out) {
@@ -438,11 +436,10 @@ final class ConsumerGroupSimulator {
     if (!hasUnacknowledgedOffsets) {
       assertEquals(reloaded.offsets(GROUP), offsets);
     }
-    committed.forEach(
-        (partition, offset) ->
-            assertTrue(
-                requireNonNull(offsets.get(partition)).offset() >= offset,
-                "an acknowledged offset commit was lost"));
+    committed.forEach((partition, offset) ->
+        assertTrue(
+            requireNonNull(offsets.get(partition)).offset() >= offset,
+            "an acknowledged offset commit was lost"));
   }
 
   private static @Nullable PersistedClassicGroup snapshotWithoutTimestamp(@Nullable Group group) {

@@ -123,11 +123,10 @@ class CorruptGroupCoordinatorLogTest {
       classic
           .describe()
           .members()
-          .forEach(
-              member ->
-                  shard
-                      .classic()
-                      .heartbeat(group.id(), member.memberId(), null, classic.generation(), nowMs));
+          .forEach(member ->
+              shard
+                  .classic()
+                  .heartbeat(group.id(), member.memberId(), null, classic.generation(), nowMs));
     }
     if (group instanceof ConsumerGroup consumer) {
       consumer.describe(description -> {}, error -> {}, nowMs, out);

@@ -85,17 +85,16 @@ final class ScriptedConsumerGroupFixture {
             owned,
             topic -> true);
     List<HeartbeatResult> responses = new ArrayList<>();
-    simulator.withShard(
-        (shard, out) ->
-            shard.withGroup(
-                ConsumerGroupSimulator.GROUP,
-                GroupKind.CONSUMER,
-                ConsumerGroup.class,
-                epoch == 0,
-                group -> group.heartbeat(request, responses::add, simulator.nowMs, out),
-                error -> responses.add(HeartbeatResult.forError(error)),
-                simulator.nowMs,
-                out));
+    simulator.withShard((shard, out) ->
+        shard.withGroup(
+            ConsumerGroupSimulator.GROUP,
+            GroupKind.CONSUMER,
+            ConsumerGroup.class,
+            epoch == 0,
+            group -> group.heartbeat(request, responses::add, simulator.nowMs, out),
+            error -> responses.add(HeartbeatResult.forError(error)),
+            simulator.nowMs,
+            out));
     return responses;
   }
 
@@ -114,11 +113,10 @@ final class ScriptedConsumerGroupFixture {
             false,
             false);
     List<ClassicJoinGroupResult> responses = new ArrayList<>();
-    simulator.withShard(
-        (shard, out) ->
-            shard
-                .classic()
-                .join(ConsumerGroupSimulator.GROUP, request, responses::add, simulator.nowMs, out));
+    simulator.withShard((shard, out) ->
+        shard
+            .classic()
+            .join(ConsumerGroupSimulator.GROUP, request, responses::add, simulator.nowMs, out));
     return awaitSingleResponse(responses);
   }
 
@@ -136,11 +134,10 @@ final class ScriptedConsumerGroupFixture {
                 joined.memberId(),
                 ConsumerProtocolSerde.assignment(allPartitions, subscription, simulator.image())));
     List<ClassicSyncGroupResult> responses = new ArrayList<>();
-    simulator.withShard(
-        (shard, out) ->
-            shard
-                .classic()
-                .sync(ConsumerGroupSimulator.GROUP, request, responses::add, simulator.nowMs, out));
+    simulator.withShard((shard, out) ->
+        shard
+            .classic()
+            .sync(ConsumerGroupSimulator.GROUP, request, responses::add, simulator.nowMs, out));
     assertEquals(ErrorCode.NONE, awaitSingleResponse(responses).error());
     return joined.memberId();
   }

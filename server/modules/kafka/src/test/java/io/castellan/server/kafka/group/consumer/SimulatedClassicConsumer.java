@@ -156,20 +156,19 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
             true,
             true);
     if (!isLost()) {
-      simulator.withShard(
-          (shard, out) ->
-              shard
-                  .classic()
-                  .join(
-                      ConsumerGroupSimulator.GROUP,
-                      join,
-                      response -> {
-                        if (acceptResponse(number)) {
-                          onJoined(response);
-                        }
-                      },
-                      simulator.nowMs,
-                      out));
+      simulator.withShard((shard, out) ->
+          shard
+              .classic()
+              .join(
+                  ConsumerGroupSimulator.GROUP,
+                  join,
+                  response -> {
+                    if (acceptResponse(number)) {
+                      onJoined(response);
+                    }
+                  },
+                  simulator.nowMs,
+                  out));
     }
   }
 
@@ -221,13 +220,12 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
       }
     }
     Map<String, Bytes> assigned = new HashMap<>();
-    partitionsByMember.forEach(
-        (member, memberPartitions) ->
-            assigned.put(
-                member,
-                Bytes.wrap(
-                    GroupRecordSerde.serialize(
-                        1, new ConsumerProtocol.Assignment(memberPartitions, null)))));
+    partitionsByMember.forEach((member, memberPartitions) ->
+        assigned.put(
+            member,
+            Bytes.wrap(
+                GroupRecordSerde.serialize(
+                    1, new ConsumerProtocol.Assignment(memberPartitions, null)))));
     return assigned;
   }
 
@@ -236,11 +234,10 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
     Map<TopicIdPartition, String> owners = new HashMap<>();
     members.stream()
         .sorted(Comparator.comparingInt(member -> subscription(member).generationId()))
-        .forEach(
-            member ->
-                ConsumerProtocolSerde.toTopicIdPartitions(
-                        subscription(member).ownedPartitions(), simulator.image())
-                    .forEach(partition -> owners.put(partition, member.memberId())));
+        .forEach(member ->
+            ConsumerProtocolSerde.toTopicIdPartitions(
+                    subscription(member).ownedPartitions(), simulator.image())
+                .forEach(partition -> owners.put(partition, member.memberId())));
     return owners;
   }
 
@@ -255,20 +252,19 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
     ClassicSyncGroupRequest sync =
         new ClassicSyncGroupRequest(id, null, generation, "consumer", "range", assignments);
     if (!isLost()) {
-      simulator.withShard(
-          (shard, out) ->
-              shard
-                  .classic()
-                  .sync(
-                      ConsumerGroupSimulator.GROUP,
-                      sync,
-                      response -> {
-                        if (acceptResponse(number)) {
-                          onSynced(response, sentMs);
-                        }
-                      },
-                      simulator.nowMs,
-                      out));
+      simulator.withShard((shard, out) ->
+          shard
+              .classic()
+              .sync(
+                  ConsumerGroupSimulator.GROUP,
+                  sync,
+                  response -> {
+                    if (acceptResponse(number)) {
+                      onSynced(response, sentMs);
+                    }
+                  },
+                  simulator.nowMs,
+                  out));
     }
   }
 
@@ -312,16 +308,15 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
     if (isLost()) {
       return;
     }
-    simulator.withShard(
-        (shard, out) -> {
-          ErrorCode error =
-              shard
-                  .classic()
-                  .heartbeat(ConsumerGroupSimulator.GROUP, id, null, generation, simulator.nowMs);
-          if (acceptResponse(number)) {
-            onHeartbeatResponse(error, sentMs);
-          }
-        });
+    simulator.withShard((shard, out) -> {
+      ErrorCode error =
+          shard
+              .classic()
+              .heartbeat(ConsumerGroupSimulator.GROUP, id, null, generation, simulator.nowMs);
+      if (acceptResponse(number)) {
+        onHeartbeatResponse(error, sentMs);
+      }
+    });
   }
 
   private void onHeartbeatResponse(ErrorCode error, long sentMs) {
@@ -349,17 +344,10 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
   public void leave() {
     ownedPartitions.clear();
     if (!isLost()) {
-      simulator.withShard(
-          (shard, out) ->
-              shard
-                  .classic()
-                  .leave(
-                      ConsumerGroupSimulator.GROUP,
-                      id,
-                      null,
-                      response -> {},
-                      simulator.nowMs,
-                      out));
+      simulator.withShard((shard, out) ->
+          shard
+              .classic()
+              .leave(ConsumerGroupSimulator.GROUP, id, null, response -> {}, simulator.nowMs, out));
     }
   }
 

@@ -46,12 +46,11 @@ class ShareGroupSimulationTest {
       } else if (roll == 7 && simulator.partitionCount() < MAX_PARTITIONS) {
         simulator.addPartition();
       } else if (roll < 20 && members.isEmpty()) {
-        simulator.delete(
-            error -> {
-              if (error == ErrorCode.NONE) {
-                simulator.shareCoordinator.checkNoStateRemains();
-              }
-            });
+        simulator.delete(error -> {
+          if (error == ErrorCode.NONE) {
+            simulator.shareCoordinator.checkNoStateRemains();
+          }
+        });
         deletions++;
       }
       members.forEach(SimulatedShareConsumer::step);

@@ -80,12 +80,11 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
    * Checks that a deleted group left no progress that a new group with the same id would inherit.
    */
   void checkNoStateRemains() {
-    states.forEach(
-        (key, state) -> {
-          if (state.isConsumed) {
-            throw new AssertionError("Share state remains after the group was deleted: " + key);
-          }
-        });
+    states.forEach((key, state) -> {
+      if (state.isConsumed) {
+        throw new AssertionError("Share state remains after the group was deleted: " + key);
+      }
+    });
   }
 
   private void replace(SharePartitionKey key, @Nullable State state) {
@@ -150,14 +149,13 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
 
   @Override
   public void delete(SharePartitionKey key, Consumer<ErrorCode> callback) {
-    inFlight.add(
-        () -> {
-          int roll = faultsDisabled ? 9 : random.nextInt(10);
-          if (roll > 0) {
-            replace(key, null);
-          }
-          callback.accept(roll < 2 ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.NONE);
-        });
+    inFlight.add(() -> {
+      int roll = faultsDisabled ? 9 : random.nextInt(10);
+      if (roll > 0) {
+        replace(key, null);
+      }
+      callback.accept(roll < 2 ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.NONE);
+    });
   }
 
   @Override
@@ -176,14 +174,13 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
   @Override
   public void summary(
       SharePartitionKey key, BiConsumer<ErrorCode, SharePartitionStateSummary> callback) {
-    inFlight.add(
-        () -> {
-          State state = states.get(key);
-          callback.accept(
-              ErrorCode.NONE,
-              state == null
-                  ? SharePartitionStateSummary.NONE
-                  : new SharePartitionStateSummary(state.epoch, 0, -1, -1));
-        });
+    inFlight.add(() -> {
+      State state = states.get(key);
+      callback.accept(
+          ErrorCode.NONE,
+          state == null
+              ? SharePartitionStateSummary.NONE
+              : new SharePartitionStateSummary(state.epoch, 0, -1, -1));
+    });
   }
 }

@@ -147,12 +147,10 @@ final class SimulatedStreamThread {
       StreamsTaskRole role,
       SortedMap<TaskId, StreamsTaskRole> assigned) {
     Objects.requireNonNull(ids)
-        .forEach(
-            subtopologyTasks ->
-                subtopologyTasks
-                    .partitions()
-                    .forEach(
-                        p -> assigned.put(new TaskId(subtopologyTasks.subtopologyId(), p), role)));
+        .forEach(subtopologyTasks ->
+            subtopologyTasks
+                .partitions()
+                .forEach(p -> assigned.put(new TaskId(subtopologyTasks.subtopologyId(), p), role)));
   }
 
   private List<Request.TaskIds> tasks(StreamsTaskRole role) {

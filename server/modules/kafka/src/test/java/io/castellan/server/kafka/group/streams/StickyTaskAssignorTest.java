@@ -173,15 +173,12 @@ class StickyTaskAssignorTest {
     assertEquals(members.keySet(), assigned.keySet());
     Map<TaskId, List<StreamsTaskRole>> roles = new HashMap<>();
     Set<String> onProcess = new HashSet<>();
-    assigned.forEach(
-        (memberId, tasks) ->
-            tasks.forEach(
-                (task, role) -> {
-                  roles.computeIfAbsent(task, id -> new ArrayList<>()).add(role);
-                  assertTrue(
-                      onProcess.add(members.get(memberId) + task),
-                      "a process has the same task twice");
-                }));
+    assigned.forEach((memberId, tasks) ->
+        tasks.forEach((task, role) -> {
+          roles.computeIfAbsent(task, id -> new ArrayList<>()).add(role);
+          assertTrue(
+              onProcess.add(members.get(memberId) + task), "a process has the same task twice");
+        }));
     int processes = new HashSet<>(members.values()).size();
     for (ConfiguredTopology.ConfiguredSubtopology subtopology : subtopologies) {
       for (int p = 0; p < subtopology.taskCount(); p++) {
@@ -242,24 +239,20 @@ class StickyTaskAssignorTest {
   private static void assertStandbysBalanced(
       Map<String, SortedMap<TaskId, StreamsTaskRole>> assigned, Map<String, String> members) {
     Set<String> onProcess = new HashSet<>();
-    assigned.forEach(
-        (id, assignedTasks) ->
-            assignedTasks.keySet().forEach(t -> onProcess.add(members.get(id) + t)));
-    assigned.forEach(
-        (from, assignedTasks) ->
-            assignedTasks.forEach(
-                (task, role) ->
-                    assigned.forEach(
-                        (to, others) -> {
-                          String process = members.get(to);
-                          boolean canMove =
-                              role == StreamsTaskRole.STANDBY
-                                  && (Objects.equals(process, members.get(from))
-                                      || !onProcess.contains(process + task));
-                          assertTrue(
-                              !canMove || others.size() + 1 >= assignedTasks.size(),
-                              "a standby task should have moved to underloaded member " + to);
-                        })));
+    assigned.forEach((id, assignedTasks) ->
+        assignedTasks.keySet().forEach(t -> onProcess.add(members.get(id) + t)));
+    assigned.forEach((from, assignedTasks) ->
+        assignedTasks.forEach((task, role) ->
+            assigned.forEach((to, others) -> {
+              String process = members.get(to);
+              boolean canMove =
+                  role == StreamsTaskRole.STANDBY
+                      && (Objects.equals(process, members.get(from))
+                          || !onProcess.contains(process + task));
+              assertTrue(
+                  !canMove || others.size() + 1 >= assignedTasks.size(),
+                  "a standby task should have moved to underloaded member " + to);
+            })));
   }
 
   /** With two zones of three processes each, a standby is never in the zone of its active task. */
@@ -280,15 +273,11 @@ class StickyTaskAssignorTest {
     }
 
     Map<TaskId, Set<Integer>> zones = new HashMap<>();
-    assignment.forEach(
-        (id, assignedTasks) ->
-            assignedTasks
-                .keySet()
-                .forEach(
-                    task ->
-                        zones
-                            .computeIfAbsent(task, t -> new HashSet<>())
-                            .add((id.charAt(1) - '0') % 2)));
+    assignment.forEach((id, assignedTasks) ->
+        assignedTasks
+            .keySet()
+            .forEach(task ->
+                zones.computeIfAbsent(task, t -> new HashSet<>()).add((id.charAt(1) - '0') % 2)));
     assertEquals(12, zones.size());
     zones.forEach((task, taskZones) -> assertEquals(Set.of(0, 1), taskZones, task.toString()));
     assignment.values().forEach(assignedTasks -> assertEquals(4, assignedTasks.size()));
@@ -343,13 +332,12 @@ class StickyTaskAssignorTest {
             1);
 
     tasksOf(first, "a")
-        .forEach(
-            (task, role) -> {
-              if (role == StreamsTaskRole.ACTIVE) {
-                String standbyMember = tasksOf(first, "b").containsKey(task) ? "b" : "c";
-                assertEquals(StreamsTaskRole.ACTIVE, tasksOf(second, standbyMember).get(task));
-              }
-            });
+        .forEach((task, role) -> {
+          if (role == StreamsTaskRole.ACTIVE) {
+            String standbyMember = tasksOf(first, "b").containsKey(task) ? "b" : "c";
+            assertEquals(StreamsTaskRole.ACTIVE, tasksOf(second, standbyMember).get(task));
+          }
+        });
     assertEquals(6, tasksOf(second, "b").size());
     assertEquals(6, tasksOf(second, "c").size());
   }

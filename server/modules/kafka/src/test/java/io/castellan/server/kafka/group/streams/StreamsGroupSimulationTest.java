@@ -130,13 +130,11 @@ class StreamsGroupSimulationTest {
     for (SimulatedStreamThread thread : live) {
       thread
           .ownedTasks()
-          .forEach(
-              (task, role) -> {
-                SimulatedStreamThread other =
-                    role == StreamsTaskRole.ACTIVE ? running.put(task, thread) : null;
-                assertNull(
-                    other, () -> thread + " runs an active task that another thread also runs");
-              });
+          .forEach((task, role) -> {
+            SimulatedStreamThread other =
+                role == StreamsTaskRole.ACTIVE ? running.put(task, thread) : null;
+            assertNull(other, () -> thread + " runs an active task that another thread also runs");
+          });
     }
   }
 
@@ -145,14 +143,13 @@ class StreamsGroupSimulationTest {
     return simulator.group().stateAsString().equals("Stable")
         && simulator.group().members.rows().size() == live.size()
         && live.stream()
-            .allMatch(
-                thread ->
-                    simulator
-                        .group()
-                        .current(thread.memberId)
-                        .assigned()
-                        .keySet()
-                        .equals(AssignedTask.setOf(thread.ownedTasks())));
+            .allMatch(thread ->
+                simulator
+                    .group()
+                    .current(thread.memberId)
+                    .assigned()
+                    .keySet()
+                    .equals(AssignedTask.setOf(thread.ownedTasks())));
   }
 
   private static long countActive(List<SimulatedStreamThread> live) {

@@ -298,27 +298,24 @@ final class StreamsGroupSimulator {
     group
         .currentAssignments
         .rows()
-        .forEach(
-            (memberId, assignment) -> {
-              MemberMetadata member = group.members.get(memberId);
-              if (member == null) {
-                throw new AssertionError("Tasks are assigned to an unknown member: " + memberId);
-              }
-              String processId = member.processId();
-              Map<TaskId, StreamsTaskRole> all = AssignedTask.roles(assignment.assigned().keySet());
-              assertEquals(assignment.assigned().size(), all.size(), "a task has two roles");
-              for (AssignedTask task : assignment.pendingRevocation().keySet()) {
-                all.merge(
-                    task.id(), task.role(), (kept, revoked) -> task.isActive() ? revoked : kept);
-              }
-              all.forEach(
-                  (task, role) -> {
-                    if (role == StreamsTaskRole.ACTIVE) {
-                      expectNone(active.put(task, memberId), task, memberId);
-                    }
-                    expectNone(onProcess.put(processId + task, memberId), task, memberId);
-                  });
-            });
+        .forEach((memberId, assignment) -> {
+          MemberMetadata member = group.members.get(memberId);
+          if (member == null) {
+            throw new AssertionError("Tasks are assigned to an unknown member: " + memberId);
+          }
+          String processId = member.processId();
+          Map<TaskId, StreamsTaskRole> all = AssignedTask.roles(assignment.assigned().keySet());
+          assertEquals(assignment.assigned().size(), all.size(), "a task has two roles");
+          for (AssignedTask task : assignment.pendingRevocation().keySet()) {
+            all.merge(task.id(), task.role(), (kept, revoked) -> task.isActive() ? revoked : kept);
+          }
+          all.forEach((task, role) -> {
+            if (role == StreamsTaskRole.ACTIVE) {
+              expectNone(active.put(task, memberId), task, memberId);
+            }
+            expectNone(onProcess.put(processId + task, memberId), task, memberId);
+          });
+        });
   }
 
   private static void expectNone(String other, TaskId task, String memberId) {

@@ -116,9 +116,8 @@ class StreamsGroupTest {
     if (tasks == null) {
       return "unchanged";
     }
-    tasks.forEach(
-        subtopologyTasks ->
-            text.append(subtopologyTasks.subtopologyId()).append(subtopologyTasks.partitions()));
+    tasks.forEach(subtopologyTasks ->
+        text.append(subtopologyTasks.subtopologyId()).append(subtopologyTasks.partitions()));
     return text.toString();
   }
 

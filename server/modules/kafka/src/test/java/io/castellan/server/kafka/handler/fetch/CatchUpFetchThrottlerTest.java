@@ -46,12 +46,11 @@ class CatchUpFetchThrottlerTest {
 
   /** Simulates an endless fetch of old data that always has another chunk to send. */
   private void backfill(String name) {
-    scheduler.execute(
-        () -> {
-          clock.advanceNanos(CHUNK_NANOS);
-          sent.add(name);
-          backfill(name);
-        });
+    scheduler.execute(() -> {
+      clock.advanceNanos(CHUNK_NANOS);
+      sent.add(name);
+      backfill(name);
+    });
   }
 
   @Test
@@ -103,10 +102,9 @@ class CatchUpFetchThrottlerTest {
 
   @Test
   void failureToSendOneChunkDoesNotBlockOtherFetches() {
-    scheduler.execute(
-        () -> {
-          throw new IllegalStateException("test");
-        });
+    scheduler.execute(() -> {
+      throw new IllegalStateException("test");
+    });
     backfill("a");
     assertThrows(IllegalStateException.class, () -> runScheduledTask(0));
     runScheduledTask(0);

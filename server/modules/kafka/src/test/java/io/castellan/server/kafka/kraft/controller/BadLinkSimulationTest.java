@@ -173,23 +173,20 @@ class BadLinkSimulationTest {
       // The fault also resets the connections, so that the controller probes every broker.
       brokers.forEach(failover::suspect);
       sim.runFor(SESSION_MS + LAG_MS + 2 * TICK_MS);
-      before.forEach(
-          (topic, old) -> {
-            PartitionImage now = controller.partition(topic);
-            String state = fault + ": " + old + " became " + now;
-            boolean keepsSession = fault.allows(old.leader(), self);
-            assertTrue(!keepsSession || now.leader() == old.leader(), "moved by " + state);
-            // As in Apache Kafka, a leader that keeps its session leads without its followers too.
-            boolean isStranded =
-                keepsSession
-                    && old.isr().stream().filter(id -> fault.allows(id, old.leader())).count()
-                        < MIN_ISR;
-            long inMajority =
-                old.isr().stream()
-                    .filter(id -> id != fault.victim() && fault.allows(id, self))
-                    .count();
-            assertTrue(inMajority < MIN_ISR || isStranded || takesWrites(now), state);
-          });
+      before.forEach((topic, old) -> {
+        PartitionImage now = controller.partition(topic);
+        String state = fault + ": " + old + " became " + now;
+        boolean keepsSession = fault.allows(old.leader(), self);
+        assertTrue(!keepsSession || now.leader() == old.leader(), "moved by " + state);
+        // As in Apache Kafka, a leader that keeps its session leads without its followers too.
+        boolean isStranded =
+            keepsSession
+                && old.isr().stream().filter(id -> fault.allows(id, old.leader())).count()
+                    < MIN_ISR;
+        long inMajority =
+            old.isr().stream().filter(id -> id != fault.victim() && fault.allows(id, self)).count();
+        assertTrue(inMajority < MIN_ISR || isStranded || takesWrites(now), state);
+      });
       links = LinkFault.NONE;
       sim.runFor(HEARTBEAT_MS + 3 * TICK_MS);
       partitions().values().forEach(p -> assertEquals(p.replicas().size(), p.isr().size()));
@@ -213,10 +210,8 @@ class BadLinkSimulationTest {
 
       List<StopQuestions.Partition> states = new ArrayList<>();
       partitions()
-          .forEach(
-              (topic, p) ->
-                  states.add(
-                      new StopQuestions.Partition(topic, p.leader(), p.replicas(), p.isr())));
+          .forEach((topic, p) ->
+              states.add(new StopQuestions.Partition(topic, p.leader(), p.replicas(), p.isr())));
       var asked =
           new StopQuestions.State(
               links,
@@ -327,12 +322,10 @@ class BadLinkSimulationTest {
       fetching.forEach(id -> lastMs.put(id, sim.nowMs()));
       List<Integer> isr =
           partition.replicas().stream()
-              .filter(
-                  id ->
-                      partition.isr().contains(id)
-                          ? sim.nowMs() - lastMs.getOrDefault(id, 0L) <= LAG_MS
-                          : fetching.contains(id)
-                              && controller.image().cluster().broker(id) != null)
+              .filter(id ->
+                  partition.isr().contains(id)
+                      ? sim.nowMs() - lastMs.getOrDefault(id, 0L) <= LAG_MS
+                      : fetching.contains(id) && controller.image().cluster().broker(id) != null)
               .toList();
       if (isr.size() != partition.isr().size() || !isr.containsAll(partition.isr())) {
         controller.alterIsr(topic, isr);

@@ -134,10 +134,9 @@ final class ControllerFixture {
         List.of(
             new BrokerRegistration.Request.Listener("PLAINTEXT", "broker" + id, port, (short) 0)),
         KraftFeatures.SUPPORTED.entrySet().stream()
-            .map(
-                f ->
-                    new BrokerRegistration.Request.Feature(
-                        f.getKey(), (short) f.getValue().min(), (short) f.getValue().max()))
+            .map(f ->
+                new BrokerRegistration.Request.Feature(
+                    f.getKey(), (short) f.getValue().min(), (short) f.getValue().max()))
             .toList(),
         null,
         false,
@@ -163,12 +162,11 @@ final class ControllerFixture {
   }
 
   BrokerHeartbeat.Response heartbeat(int id, boolean wantShutDown, List<Uuid> offline) {
-    return call(
-        done ->
-            cluster.heartbeat(
-                new BrokerHeartbeat.Request(
-                    id, epoch(id), image().offset(), false, wantShutDown, offline, null),
-                done));
+    return call(done ->
+        cluster.heartbeat(
+            new BrokerHeartbeat.Request(
+                id, epoch(id), image().offset(), false, wantShutDown, offline, null),
+            done));
   }
 
   void fence(int id) {
@@ -201,9 +199,8 @@ final class ControllerFixture {
             now.partitionEpoch(),
             false,
             false);
-    return call(
-        done ->
-            replication.alterIsrs(List.of(request), (same, result) -> done.accept(result.error())));
+    return call(done ->
+        replication.alterIsrs(List.of(request), (same, result) -> done.accept(result.error())));
   }
 
   ErrorCode reassign(String topic, @Nullable List<Integer> target) {
@@ -219,18 +216,15 @@ final class ControllerFixture {
 
   ErrorCode configure(String path, Map<String, String> config) {
     ConfigEntity entity = ConfigPaths.parse(path);
-    return call(
-        done ->
-            configs.read(
-                entity,
-                (error, stored) -> configs.replace(entity, stored, config, () -> {}, done)));
+    return call(done ->
+        configs.read(
+            entity, (error, stored) -> configs.replace(entity, stored, config, () -> {}, done)));
   }
 
   KafkaAdminApiError setLevel(String feature, int level, int upgradeType) {
-    return call(
-        done ->
-            features.update(
-                List.of(new FinalizedFeatureUpdate(feature, level, upgradeType)), false, done));
+    return call(done ->
+        features.update(
+            List.of(new FinalizedFeatureUpdate(feature, level, upgradeType)), false, done));
   }
 
   Uuid topicId(String name) {

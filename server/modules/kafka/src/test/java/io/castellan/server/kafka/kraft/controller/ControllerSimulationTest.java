@@ -132,39 +132,35 @@ class ControllerSimulationTest {
           controller.<ErrorCode>call(
               done -> controller.topics.requestDeletion(name, controller.topicId(name), done));
       case 1 ->
-          controller.<ErrorCode>call(
-              done ->
-                  controller.topics.addPartitions(
-                      name, new TreeMap<>(Map.of(topic.partitions().size(), someBrokers())), done));
+          controller.<ErrorCode>call(done ->
+              controller.topics.addPartitions(
+                  name, new TreeMap<>(Map.of(topic.partitions().size(), someBrokers())), done));
       case 2, 3 -> controller.reassign(name, someBrokers());
       case 4 -> controller.reassign(name, null);
       case 5 ->
           controller.configure(
               "topics/" + name, Map.of("min.insync.replicas", pick(List.of("1", "2", "3"))));
       case 6 ->
-          controller.<Map<TopicPartition, ErrorCode>>call(
-              done ->
-                  controller.replication.electLeaders(
-                      pick(List.of(ElectionType.values())), null, done));
+          controller.<Map<TopicPartition, ErrorCode>>call(done ->
+              controller.replication.electLeaders(
+                  pick(List.of(ElectionType.values())), null, done));
       case 7, 8 ->
-          controller.<AssignReplicasToDirs.Response>call(
-              done ->
-                  controller.replication.assignDirectories(
-                      new AssignReplicasToDirs.Request(
-                          replica,
-                          controller.epoch(replica),
-                          List.of(
-                              new AssignReplicasToDirs.Request.DirectoryData(
-                                  random.nextInt(4) == 0
-                                      ? DirectoryIds.LOST
-                                      : ControllerFixture.directory(replica, random.nextInt(2)),
-                                  List.of(
-                                      new AssignReplicasToDirs.Request.TopicData(
-                                          topic.id(),
-                                          List.of(
-                                              new AssignReplicasToDirs.Request.PartitionData(
-                                                  0))))))),
-                      done));
+          controller.<AssignReplicasToDirs.Response>call(done ->
+              controller.replication.assignDirectories(
+                  new AssignReplicasToDirs.Request(
+                      replica,
+                      controller.epoch(replica),
+                      List.of(
+                          new AssignReplicasToDirs.Request.DirectoryData(
+                              random.nextInt(4) == 0
+                                  ? DirectoryIds.LOST
+                                  : ControllerFixture.directory(replica, random.nextInt(2)),
+                              List.of(
+                                  new AssignReplicasToDirs.Request.TopicData(
+                                      topic.id(),
+                                      List.of(
+                                          new AssignReplicasToDirs.Request.PartitionData(0))))))),
+                  done));
       case 9 ->
           controller.alterIsr(name, partition.isr().stream().filter(id -> id != replica).toList());
       default ->
@@ -208,36 +204,31 @@ class ControllerSimulationTest {
               pick(List.of("brokers/1", "groups/a%20b", "client-metrics/all")),
               add ? Map.of("key", "value") : Map.of());
       case 3, 4 ->
-          controller.<ErrorCode>call(
-              done ->
-                  controller.security.update(
-                      new ResourcePattern(ResourceType.TOPIC, pick(TOPICS), random.nextBoolean()),
-                      old ->
-                          add
-                              ? Stream.concat(old.stream(), Stream.of(acl))
-                                  .collect(Collectors.toSet())
-                              : Set.of(),
-                      done));
+          controller.<ErrorCode>call(done ->
+              controller.security.update(
+                  new ResourcePattern(ResourceType.TOPIC, pick(TOPICS), random.nextBoolean()),
+                  old ->
+                      add
+                          ? Stream.concat(old.stream(), Stream.of(acl)).collect(Collectors.toSet())
+                          : Set.of(),
+                  done));
       case 5 ->
-          controller.<ErrorCode>call(
-              done -> {
-                if (add) {
-                  controller.security.put(token, true, done);
-                } else {
-                  controller.security.remove(token.id(), done);
-                }
-              });
+          controller.<ErrorCode>call(done -> {
+            if (add) {
+              controller.security.put(token, true, done);
+            } else {
+              controller.security.remove(token.id(), done);
+            }
+          });
       case 6 ->
           controller.image().brokers().keySet().stream()
               .findFirst()
-              .ifPresent(
-                  id ->
-                      controller.<Optional<ProducerIdBlock>>call(
-                          done ->
-                              controller
-                                  .replication
-                                  .producerIdBlocks(id)
-                                  .reserve(block -> done.accept(Optional.ofNullable(block)))));
+              .ifPresent(id ->
+                  controller.<Optional<ProducerIdBlock>>call(done ->
+                      controller
+                          .replication
+                          .producerIdBlocks(id)
+                          .reserve(block -> done.accept(Optional.ofNullable(block)))));
       default ->
           controller.setLevel(
               MetadataVersion.FEATURE_NAME,
@@ -309,14 +300,13 @@ class ControllerSimulationTest {
     RecordListWriter writer = new RecordListWriter();
     image.write(writer, new ImageWriterOptions.Builder(image).build());
     return writer.records().stream()
-        .map(
-            record -> {
-              ObjectSerializationCache cache = new ObjectSerializationCache();
-              ByteBuffer bytes =
-                  ByteBuffer.allocate(MetadataRecordSerde.INSTANCE.recordSize(record, cache));
-              MetadataRecordSerde.INSTANCE.write(record, cache, new ByteBufferAccessor(bytes));
-              return bytes.array();
-            })
+        .map(record -> {
+          ObjectSerializationCache cache = new ObjectSerializationCache();
+          ByteBuffer bytes =
+              ByteBuffer.allocate(MetadataRecordSerde.INSTANCE.recordSize(record, cache));
+          MetadataRecordSerde.INSTANCE.write(record, cache, new ByteBufferAccessor(bytes));
+          return bytes.array();
+        })
         .toList();
   }
 

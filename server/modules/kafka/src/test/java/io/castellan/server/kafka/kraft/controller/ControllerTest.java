@@ -226,16 +226,14 @@ class ControllerTest {
         new AssignReplicasToDirs.Request.TopicData(
             requireNonNull(controller.image().cluster().topic("t")).id(),
             List.of(new AssignReplicasToDirs.Request.PartitionData(0)));
-    controller.<AssignReplicasToDirs.Response>call(
-        done ->
-            controller.replication.assignDirectories(
-                new AssignReplicasToDirs.Request(
-                    broker,
-                    controller.epoch(broker),
-                    List.of(
-                        new AssignReplicasToDirs.Request.DirectoryData(
-                            directory, List.of(replica)))),
-                done));
+    controller.<AssignReplicasToDirs.Response>call(done ->
+        controller.replication.assignDirectories(
+            new AssignReplicasToDirs.Request(
+                broker,
+                controller.epoch(broker),
+                List.of(
+                    new AssignReplicasToDirs.Request.DirectoryData(directory, List.of(replica)))),
+            done));
   }
 
   @Test
@@ -339,22 +337,21 @@ class ControllerTest {
   @Test
   void aLeaderlessPartitionWaitsForTheReplicasThatCouldLead() {
     Map.of(controller, Set.of(1, 2), withBrokers(MetadataVersion.V3_5_IV2), Set.of(1))
-        .forEach(
-            (active, candidates) -> {
-              active.fence(3);
-              active.fence(2);
-              assertEquals(List.of(), active.replication.stalledOperations(1));
-              active.fence(1);
-              assertEquals(
-                  List.of(
-                      new StalledControllerOperation(
-                          StalledControllerOperation.Kind.NO_LEADER,
-                          candidates,
-                          List.of(new TopicPartition("t", 0)))),
-                  active.replication.stalledOperations(1));
-              active.start(1, true);
-              assertEquals(List.of(), active.replication.stalledOperations(1));
-            });
+        .forEach((active, candidates) -> {
+          active.fence(3);
+          active.fence(2);
+          assertEquals(List.of(), active.replication.stalledOperations(1));
+          active.fence(1);
+          assertEquals(
+              List.of(
+                  new StalledControllerOperation(
+                      StalledControllerOperation.Kind.NO_LEADER,
+                      candidates,
+                      List.of(new TopicPartition("t", 0)))),
+              active.replication.stalledOperations(1));
+          active.start(1, true);
+          assertEquals(List.of(), active.replication.stalledOperations(1));
+        });
   }
 
   @Test

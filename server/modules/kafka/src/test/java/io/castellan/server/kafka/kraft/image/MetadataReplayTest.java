@@ -133,13 +133,12 @@ class MetadataReplayTest {
             KafkaAclSnapshot.Decision.ALLOWED,
             KafkaAclSnapshot.Decision.ALLOWED),
         Stream.of("10.1.15.255", "10.1.31.255", "10.1.32.0", "0:0:0:0:0:0:0:1")
-            .map(
-                host ->
-                    replay
-                        .image()
-                        .acls()
-                        .snapshot()
-                        .decide("User:a", host, KafkaAclOperation.READ, ResourceType.TOPIC, "t"))
+            .map(host ->
+                replay
+                    .image()
+                    .acls()
+                    .snapshot()
+                    .decide("User:a", host, KafkaAclOperation.READ, ResourceType.TOPIC, "t"))
             .toList());
   }
 }

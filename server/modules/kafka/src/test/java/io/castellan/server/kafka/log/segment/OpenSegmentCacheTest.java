@@ -166,17 +166,16 @@ class OpenSegmentCacheTest {
       test.log.setOpenSegmentCache(openFiles);
       AtomicReference<Throwable> failure = new AtomicReference<>();
       Thread reader =
-          new Thread(
-              () -> {
-                try {
-                  for (int i = 0; i < 200; i++) {
-                    assertEquals(expected, test.readAll().subList(0, expected.size()));
-                    assertEquals(7, offsetAt(test, PartitionLogFixture.NOW + 7));
-                  }
-                } catch (Throwable e) {
-                  failure.set(e);
-                }
-              });
+          new Thread(() -> {
+            try {
+              for (int i = 0; i < 200; i++) {
+                assertEquals(expected, test.readAll().subList(0, expected.size()));
+                assertEquals(7, offsetAt(test, PartitionLogFixture.NOW + 7));
+              }
+            } catch (Throwable e) {
+              failure.set(e);
+            }
+          });
       reader.start();
       int appended = 0;
       while (reader.isAlive()) {

@@ -63,10 +63,8 @@ class StartDecisionSimulationTest {
       boolean stopped = clean && knowsStop;
       long run = 2L * number + (stopped && !kraft ? 1 : 0);
       Map<String, Entry> entries = new HashMap<>();
-      DISKS.forEach(
-          disk ->
-              entries.put(
-                  disk, new Entry(run, stopped ? content(disk).digest() : "", false, false)));
+      DISKS.forEach(disk ->
+          entries.put(disk, new Entry(run, stopped ? content(disk).digest() : "", false, false)));
       return BrokerRun.of(new BrokerRun(run, entries).fields());
     }
 
@@ -215,12 +213,11 @@ class StartDecisionSimulationTest {
     }
     boolean isUnchanged =
         times.subList(numbers.getMin(), numbers.getMax() + 1).stream()
-            .allMatch(
-                time ->
-                    time.clean
-                        && time.lengths.equals(newest.lengths)
-                        && time.topicId.equals(newest.topicId)
-                        && time.retention == newest.retention);
+            .allMatch(time ->
+                time.clean
+                    && time.lengths.equals(newest.lengths)
+                    && time.topicId.equals(newest.topicId)
+                    && time.retention == newest.retention);
     boolean hasDigest = !withinRun || disks.containsValue(newest);
     if (numbers.getMin() == numbers.getMax()
         || (isUnchanged && hasDigest)

@@ -124,10 +124,9 @@ class MetricsTopicTest {
     var brokers = Stream.of(1, 2).map(id -> new Metadata.Response.Broker(id, "broker", id, null));
     var partitions =
         Stream.of(0, 1)
-            .map(
-                index ->
-                    new Metadata.Response.Partition(
-                        none, index, 2, 0, List.of(2), List.of(2), List.of()));
+            .map(index ->
+                new Metadata.Response.Partition(
+                    none, index, 2, 0, List.of(2), List.of(2), List.of()));
     var metrics =
         new Metadata.Response.Topic(none, "metrics", Uuid.ZERO, false, partitions.toList(), 0);
     return new Metadata.Response(0, brokers.toList(), null, 1, List.of(metrics), 0, none);

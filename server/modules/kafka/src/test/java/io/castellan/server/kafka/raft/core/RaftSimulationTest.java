@@ -163,11 +163,10 @@ class RaftSimulationTest {
           () ->
               quorum.members.values().stream()
                   .map(Member::running)
-                  .allMatch(
-                      node ->
-                          (node.committedOffset() >= endOffset && !node.rejoin.isActive())
-                              || (!leader.running().voters().contains(node.config.self())
-                                  && node.epoch() > leader.running().epoch())));
+                  .allMatch(node ->
+                      (node.committedOffset() >= endOffset && !node.rejoin.isActive())
+                          || (!leader.running().voters().contains(node.config.self())
+                              && node.epoch() > leader.running().epoch())));
     }
 
     private Member anyMember() {
@@ -227,10 +226,9 @@ class RaftSimulationTest {
           leader != null
               && !leader.running().isVoterChangePending()
               && quorum.members.values().stream()
-                  .allMatch(
-                      m ->
-                          m.disk.loss == DataLoss.NONE
-                              && (!quorum.autoJoin || leader.running().voters().contains(m.key)));
+                  .allMatch(m ->
+                      m.disk.loss == DataLoss.NONE
+                          && (!quorum.autoJoin || leader.running().voters().contains(m.key)));
       if (!whole || replacing != 0 || (scenario != Scenario.STATIC && !quorum.autoJoin)) {
         return;
       }

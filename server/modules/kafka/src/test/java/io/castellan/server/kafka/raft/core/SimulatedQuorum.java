@@ -141,17 +141,16 @@ final class SimulatedQuorum {
 
     private void poll() {
       pollQueued = false;
-      guarded(
-          polled -> {
-            long nextMs = polled.poll(sim.nowMs());
-            if (nextMs <= sim.nowMs()) {
-              throw new AssertionError(id + " would spin");
-            }
-            if (nextMs < timerMs) {
-              timerMs = nextMs;
-              sim.after(nextMs - sim.nowMs(), () -> onTimer(nextMs));
-            }
-          });
+      guarded(polled -> {
+        long nextMs = polled.poll(sim.nowMs());
+        if (nextMs <= sim.nowMs()) {
+          throw new AssertionError(id + " would spin");
+        }
+        if (nextMs < timerMs) {
+          timerMs = nextMs;
+          sim.after(nextMs - sim.nowMs(), () -> onTimer(nextMs));
+        }
+      });
     }
 
     private void onTimer(long dueMs) {

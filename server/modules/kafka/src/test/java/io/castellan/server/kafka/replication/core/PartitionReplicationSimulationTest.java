@@ -315,24 +315,23 @@ class PartitionReplicationSimulationTest {
       } else {
         coverage.expanded++;
       }
-      transmit(
-          () -> {
-            boolean written = controller.alterIsr(change, live());
-            SimulatedIsrController.State state = controller.state();
-            boolean fenced = state.leaderEpoch() != change.leaderEpoch();
-            send(
-                leader,
-                () -> {
-                  if (leader.incarnation != incarnation) {
-                    return;
-                  }
-                  if (written) {
-                    leader.tracker.onCommitted(state.leaderEpoch(), state.isr(), state.version());
-                  } else if (!fenced) {
-                    leader.tracker.onRejected(change, nowMs);
-                  }
-                });
-          });
+      transmit(() -> {
+        boolean written = controller.alterIsr(change, live());
+        SimulatedIsrController.State state = controller.state();
+        boolean fenced = state.leaderEpoch() != change.leaderEpoch();
+        send(
+            leader,
+            () -> {
+              if (leader.incarnation != incarnation) {
+                return;
+              }
+              if (written) {
+                leader.tracker.onCommitted(state.leaderEpoch(), state.isr(), state.version());
+              } else if (!fenced) {
+                leader.tracker.onRejected(change, nowMs);
+              }
+            });
+      });
     }
 
     private void advanceHighWatermark(SimulatedIsrReplica leader) {
@@ -348,12 +347,11 @@ class PartitionReplicationSimulationTest {
     }
 
     private void send(SimulatedIsrReplica to, Runnable message) {
-      transmit(
-          () -> {
-            if (to.alive) {
-              message.run();
-            }
-          });
+      transmit(() -> {
+        if (to.alive) {
+          message.run();
+        }
+      });
     }
 
     private void transmit(Runnable message) {

@@ -108,11 +108,10 @@ class FollowerFetchSessionTest {
       boolean byId = wanted.values().stream().noneMatch(entry -> entry.topicId().isZero());
       assertEquals(byId, request.usesTopicIds());
       Map<String, Fetch.Request.Partition> expected = new LinkedHashMap<>();
-      wanted.forEach(
-          (partition, entry) ->
-              expected.put(
-                  byId ? entry.topicId().toString() : partition.topic() + Uuid.ZERO,
-                  entry.partition()));
+      wanted.forEach((partition, entry) ->
+          expected.put(
+              byId ? entry.topicId().toString() : partition.topic() + Uuid.ZERO,
+              entry.partition()));
       assertEquals(expected, leader, "round " + round);
       if (request.sessionEpoch() == 0) {
         assertIterableEquals(expected.keySet(), leader.keySet(), "the last updated comes last");

@@ -152,19 +152,18 @@ public final class ShareCoordinatorSimulator {
 
   private void pruneLog() {
     long until = logStart + log.size();
-    submit(
-        (loaded, now, out) ->
-            loaded.snapshotAll(
-                error -> {
-                  if (error == ErrorCode.NONE && until > logStart) {
-                    log.subList(0, (int) (until - logStart)).clear();
-                    logStart = until;
-                    replayOnlyShard = replayed();
-                    logChanged = true;
-                  }
-                },
-                now,
-                out));
+    submit((loaded, now, out) ->
+        loaded.snapshotAll(
+            error -> {
+              if (error == ErrorCode.NONE && until > logStart) {
+                log.subList(0, (int) (until - logStart)).clear();
+                logStart = until;
+                replayOnlyShard = replayed();
+                logChanged = true;
+              }
+            },
+            now,
+            out));
   }
 
   /**

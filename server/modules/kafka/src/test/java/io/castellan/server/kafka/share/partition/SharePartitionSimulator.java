@@ -84,30 +84,27 @@ final class SharePartitionSimulator {
    * because a real group coordinator can repeat this request too.
    */
   private void initializeState() {
-    coordinator.submit(
-        (shard, now, out) ->
-            shard.initialize(
-                key, 1, PersistedSharePartitionState.NO_OFFSET, error -> {}, now, out));
+    coordinator.submit((shard, now, out) ->
+        shard.initialize(key, 1, PersistedSharePartitionState.NO_OFFSET, error -> {}, now, out));
   }
 
   private void load() {
     loading = true;
     int epoch = leaderEpoch;
-    coordinator.submit(
-        (shard, now, out) ->
-            shard.read(
-                key,
-                epoch,
-                (error, state) -> {
-                  if (epoch == leaderEpoch) {
-                    loading = false;
-                    if (state != null) {
-                      lead(epoch, state);
-                    }
-                  }
-                },
-                now,
-                out));
+    coordinator.submit((shard, now, out) ->
+        shard.read(
+            key,
+            epoch,
+            (error, state) -> {
+              if (epoch == leaderEpoch) {
+                loading = false;
+                if (state != null) {
+                  lead(epoch, state);
+                }
+              }
+            },
+            now,
+            out));
   }
 
   private void lead(int epoch, PersistedSharePartitionState state) {
@@ -195,13 +192,12 @@ final class SharePartitionSimulator {
     if (roll == 1 && !inFlight.isDuplicate) {
       inFlightWrites.add(new InFlightWrite(inFlight.write, inFlight.sender, true));
     }
-    coordinator.submit(
-        (shard, now, out) ->
-            shard.write(
-                inFlight.write,
-                error -> deliverResult(inFlight, roll == 2 ? ErrorCode.REQUEST_TIMED_OUT : error),
-                now,
-                out));
+    coordinator.submit((shard, now, out) ->
+        shard.write(
+            inFlight.write,
+            error -> deliverResult(inFlight, roll == 2 ? ErrorCode.REQUEST_TIMED_OUT : error),
+            now,
+            out));
   }
 
   private void deliverResult(InFlightWrite inFlight, ErrorCode error) {

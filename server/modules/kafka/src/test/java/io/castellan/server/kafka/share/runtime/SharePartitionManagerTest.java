@@ -210,11 +210,10 @@ class SharePartitionManagerTest {
     for (int i = 0; i < 10; i++) {
       String member = "b" + i;
       ShareFetchWaiter refetching =
-          new ShareFetchWaiter(
-              () -> {
-                woken.incrementAndGet();
-                fetch(partition, member, new ShareFetchWaiter(() -> {}), result -> {});
-              });
+          new ShareFetchWaiter(() -> {
+            woken.incrementAndGet();
+            fetch(partition, member, new ShareFetchWaiter(() -> {}), result -> {});
+          });
       assertEquals(0, fetch(partition, member, refetching).count());
     }
 

@@ -94,13 +94,15 @@ class ObjectLayoutTest {
     String chunkIndex =
         """
         "chunkIndex":{"type":"variable","originalChunkSize":100,"originalFileSize":250,\
-        "transformedChunks":"KLUv/SAPeQAAAAAAAwAAAAoBAAoAAAAe"}""";
+        "transformedChunks":"KLUv/SAPeQAAAAAAAwAAAAoBAAoAAAAe"}\
+        """;
     String json =
         """
         {"version":"1",%s,"compression":true,"encryption":null,"segmentIndexes":{
           "offset":{"position":0,"size":1},"timestamp":{"position":1,"size":1},
           "producerSnapshot":{"position":2,"size":1},"leaderEpoch":{"position":3,"size":1},
-          "transaction":{"position":4,"size":1}}}"""
+          "transaction":{"position":4,"size":1}}}\
+        """
             .formatted(chunkIndex);
 
     Manifest manifest = Manifest.parse("key", json.getBytes(StandardCharsets.UTF_8), 250);

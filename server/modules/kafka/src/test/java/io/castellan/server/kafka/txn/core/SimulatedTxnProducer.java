@@ -91,15 +91,9 @@ final class SimulatedTxnProducer {
       case ADDING ->
           sendUntilSuccessful(
               callback ->
-                  send(
-                      (s, now, out) ->
-                          s.addPartitions(
-                              producer,
-                              simulator.partitionsToAdd(chosen),
-                              false,
-                              callback,
-                              now,
-                              out)),
+                  send((s, now, out) ->
+                      s.addPartitions(
+                          producer, simulator.partitionsToAdd(chosen), false, callback, now, out)),
               () -> phase = Phase.WRITING);
       case WRITING -> write();
       case ENDING -> end(RecordBatch.NO_PRODUCER_ID);
@@ -116,15 +110,14 @@ final class SimulatedTxnProducer {
     InitProducerIdParams request =
         new InitProducerIdParams(id, 3_000, -1, (short) -1, spareProducerId);
     Consumer<ProducerIdAndEpochResult> callback =
-        ignoreSuperseded(
-            result -> {
-              if (result.needsProducerId()) {
-                init(simulator.newProducerId());
-              } else if (result.error() == ErrorCode.NONE) {
-                adoptEpoch(result);
-                phase = Phase.READY;
-              }
-            });
+        ignoreSuperseded(result -> {
+          if (result.needsProducerId()) {
+            init(simulator.newProducerId());
+          } else if (result.error() == ErrorCode.NONE) {
+            adoptEpoch(result);
+            phase = Phase.READY;
+          }
+        });
     send((shard, now, out) -> shard.initProducerId(request, callback, now, out));
   }
 
@@ -164,9 +157,8 @@ final class SimulatedTxnProducer {
         TxnProducer identity = producer;
         sendUntilSuccessful(
             callback ->
-                send(
-                    (s, now, out) ->
-                        s.addPartitions(identity, List.of(next), true, callback, now, out)),
+                send((s, now, out) ->
+                    s.addPartitions(identity, List.of(next), true, callback, now, out)),
             () -> added++);
       } else if (simulator.partition(next).write(producer.producerId(), producer.epoch(), value)) {
         writtenPartitions.add(next);
@@ -182,27 +174,25 @@ final class SimulatedTxnProducer {
   private void end(long spareProducerId) {
     EndTxnParams request = new EndTxnParams(producer, committing, usesV2, spareProducerId);
     Consumer<ProducerIdAndEpochResult> callback =
-        ignoreSuperseded(
-            result -> {
-              if (result.needsProducerId()) {
-                end(simulator.newProducerId());
-              } else if (handleResult(result.error())) {
-                outcomes.put(value, committing ? Outcome.COMMITTED : Outcome.ABORTED);
-                adoptEpoch(result);
-                phase = Phase.READY;
-              }
-            });
+        ignoreSuperseded(result -> {
+          if (result.needsProducerId()) {
+            end(simulator.newProducerId());
+          } else if (handleResult(result.error())) {
+            outcomes.put(value, committing ? Outcome.COMMITTED : Outcome.ABORTED);
+            adoptEpoch(result);
+            phase = Phase.READY;
+          }
+        });
     send((shard, now, out) -> shard.endTransaction(request, callback, now, out));
   }
 
   private void sendUntilSuccessful(Consumer<Consumer<ErrorCode>> request, Runnable done) {
     request.accept(
-        ignoreSuperseded(
-            error -> {
-              if (handleResult(error)) {
-                done.run();
-              }
-            }));
+        ignoreSuperseded(error -> {
+          if (handleResult(error)) {
+            done.run();
+          }
+        }));
   }
 
   /**

@@ -391,11 +391,10 @@ class TransactionCoordinatorShardTest {
     assertEquals(
         all, sent.get(0).partitions(), "the new coordinator sends markers to all partitions");
     Map<TopicPartition, TxnMarkerOutcome> outcomes = new HashMap<>();
-    all.forEach(
-        partition ->
-            outcomes.put(
-                partition,
-                partition.partition() == 7 ? TxnMarkerOutcome.RETRY : TxnMarkerOutcome.DONE));
+    all.forEach(partition ->
+        outcomes.put(
+            partition,
+            partition.partition() == 7 ? TxnMarkerOutcome.RETRY : TxnMarkerOutcome.DONE));
     CoordinatorResult firstAttempt = new CoordinatorResult();
     shard.onMarkers(sent.remove(0), outcomes, nowMs, firstAttempt);
     applyEffects(firstAttempt);

@@ -18,11 +18,10 @@ class AddPartitionsToTxnBatcherTest {
       new ArrayDeque<>();
   private final List<String> results = new ArrayList<>();
   private final AddPartitionsToTxnBatcher batcher =
-      new AddPartitionsToTxnBatcher(
-          (key, partitions, callback) -> {
-            sentBatches.add(key.producer().transactionalId() + partitions);
-            inFlightCallbacks.add(callback);
-          });
+      new AddPartitionsToTxnBatcher((key, partitions, callback) -> {
+        sentBatches.add(key.producer().transactionalId() + partitions);
+        inFlightCallbacks.add(callback);
+      });
 
   private void submit(String id, int partition) {
     batcher.submit(

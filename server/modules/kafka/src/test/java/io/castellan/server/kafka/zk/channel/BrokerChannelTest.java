@@ -82,19 +82,18 @@ class BrokerChannelTest {
           new ControllerRequestBuilder(
               1, 1, ControllerRpcVersions.of(InterBrokerVersion.of("3.9")), "PLAINTEXT");
       CompletableFuture<BrokerChannel> created = new CompletableFuture<>();
-      lane.execute(
-          () ->
-              created.complete(
-                  new BrokerChannel(
-                      broker,
-                      new ControllerToBrokerQueue(),
-                      unreachable,
-                      requestBuilder,
-                      Map::of,
-                      listener,
-                      failover,
-                      lane,
-                      0)));
+      lane.execute(() ->
+          created.complete(
+              new BrokerChannel(
+                  broker,
+                  new ControllerToBrokerQueue(),
+                  unreachable,
+                  requestBuilder,
+                  Map::of,
+                  listener,
+                  failover,
+                  lane,
+                  0)));
       BrokerChannel channel = created.get(60, TimeUnit.SECONDS);
       assertEquals("2 gone", events.poll(60, TimeUnit.SECONDS));
       lane.execute(() -> channel.onEndpointChanged(broker, moved));

@@ -166,10 +166,9 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
         controllerOfABrokerThatRefuses("castellan.early.failover.enable", "false");
     CompletableFuture<Boolean> movedEarly = new CompletableFuture<>();
     // Several times as long as an early failover takes.
-    lane.execute(
-        () ->
-            lane.schedule(
-                1000, () -> movedEarly.complete(leads(broker.metadataCache().image(), "t", 0))));
+    lane.execute(() ->
+        lane.schedule(
+            1000, () -> movedEarly.complete(leads(broker.metadataCache().image(), "t", 0))));
     assertFalse(movedEarly.get(60, TimeUnit.SECONDS));
     delete("/brokers/ids/9");
     awaitImage(broker, current -> leads(current, "t", 0));

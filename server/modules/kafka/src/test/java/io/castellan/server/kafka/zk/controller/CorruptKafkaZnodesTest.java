@@ -81,9 +81,8 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
     CompletableFuture<Object> stillLed = new CompletableFuture<>();
     broker
         .controllerClient()
-        .withController(
-            controllerApi ->
-                requireNonNull(controllerApi).controlledShutdown(BROKER, stillLed::complete));
+        .withController(controllerApi ->
+            requireNonNull(controllerApi).controlledShutdown(BROKER, stillLed::complete));
     assertEquals(List.of(), stillLed.get(10, TimeUnit.SECONDS));
     assertEquals("{", read("/brokers/topics/t/partitions/1/state"));
 

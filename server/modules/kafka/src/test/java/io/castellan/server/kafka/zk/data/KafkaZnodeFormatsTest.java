@@ -239,9 +239,8 @@ final class KafkaZnodeFormatsTest {
     expected.put("{\"version\":1,\"entity_type\":\"clients\",\"entity_name\":\"c\"}", "clients/c");
     expected.put(
         "{\"version\":2,\"entity_path\":\"users/a%20b/clients/c1\"}", "users/a%20b/clients/c1");
-    expected.forEach(
-        (data, entity) ->
-            assertEquals(entity, ConfigChangeNotificationZnode.decode("/x", bytes(data))));
+    expected.forEach((data, entity) ->
+        assertEquals(entity, ConfigChangeNotificationZnode.decode("/x", bytes(data))));
     for (String garbage : Set.of("", "{", "[]", "17", "{\"version\":3}")) {
       assertNull(ConfigChangeNotificationZnode.decode("/x", bytes(garbage)), garbage);
     }
@@ -319,21 +318,20 @@ final class KafkaZnodeFormatsTest {
     readers.put(
         "{\"entity_path\":\"topics/t\"}", data -> ConfigChangeNotificationZnode.decode("/x", data));
     Random random = new Random(1);
-    readers.forEach(
-        (good, reader) -> {
-          reader.accept(bytes(good));
-          for (int i = 0; i < 2_000; i++) {
-            byte[] bad = corrupt(good, random);
-            try {
-              reader.accept(bad);
-            } catch (MalformedKafkaZnodeException expected) {
-              assertTrue(
-                  requireNonNull(expected.getMessage()).startsWith("Invalid znode /"), text(bad));
-            } catch (RuntimeException other) {
-              throw new AssertionError(text(bad), other);
-            }
-          }
-        });
+    readers.forEach((good, reader) -> {
+      reader.accept(bytes(good));
+      for (int i = 0; i < 2_000; i++) {
+        byte[] bad = corrupt(good, random);
+        try {
+          reader.accept(bad);
+        } catch (MalformedKafkaZnodeException expected) {
+          assertTrue(
+              requireNonNull(expected.getMessage()).startsWith("Invalid znode /"), text(bad));
+        } catch (RuntimeException other) {
+          throw new AssertionError(text(bad), other);
+        }
+      }
+    });
   }
 
   private static byte[] corrupt(String good, Random random) {
@@ -392,11 +390,10 @@ final class KafkaZnodeFormatsTest {
             ConfigEntity.Type.GROUP.named("<default>"),
             "brokers/<default>",
             ConfigEntity.ALL_BROKERS)
-        .forEach(
-            (path, entity) -> {
-              assertEquals(path, ConfigPaths.of(entity));
-              assertEquals(entity, ConfigPaths.parse(path));
-            });
+        .forEach((path, entity) -> {
+          assertEquals(path, ConfigPaths.of(entity));
+          assertEquals(entity, ConfigPaths.parse(path));
+        });
     List.of("topics", "brokers/", "users/a/b", "other/a")
         .forEach(path -> assertNull(ConfigPaths.parseOrNull(path)));
   }

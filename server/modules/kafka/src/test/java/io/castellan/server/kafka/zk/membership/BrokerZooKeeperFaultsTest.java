@@ -128,15 +128,13 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
 
     // Change the broker config while the broker is reloading topic configs. Broker configs are
     // reloaded first, so the broker has already read the old value.
-    stateChangeApplier.onNextTopicConfig(
-        () -> {
-          put("/config/brokers/3", "{\"version\":1,\"config\":{\"log.cleaner.threads\":\"4\"}}");
-          createSequential(
-              ConfigChangeNotificationZnode.PREFIX,
-              new String(
-                  ConfigChangeNotificationZnode.encode("brokers/3"), StandardCharsets.UTF_8));
-          return null;
-        });
+    stateChangeApplier.onNextTopicConfig(() -> {
+      put("/config/brokers/3", "{\"version\":1,\"config\":{\"log.cleaner.threads\":\"4\"}}");
+      createSequential(
+          ConfigChangeNotificationZnode.PREFIX,
+          new String(ConfigChangeNotificationZnode.encode("brokers/3"), StandardCharsets.UTF_8));
+      return null;
+    });
     zookeeper.expireAllExcept(toolClient.sessionId());
     Await.strictly(() -> broker.controllerClient().brokerEpoch() != epoch);
 

@@ -157,7 +157,8 @@ class StoredLogsCheckTest extends BrokerMembershipTestBase {
           "/brokers/ids/9",
           """
           {"version":4,"endpoints":["PLAINTEXT://127.0.0.1:%d"],
-          "listener_security_protocol_map":{"PLAINTEXT":"PLAINTEXT"}}"""
+          "listener_security_protocol_map":{"PLAINTEXT":"PLAINTEXT"}}\
+          """
               .formatted(peer.getLocalPort()));
       awaitImage(broker, image -> image.broker(9) != null);
       createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(BROKER, 9))));

@@ -75,15 +75,12 @@ final class RegistryRequest {
       }
       return state.contexts().stream()
           .map(other -> other + subject)
-          .filter(
-              other ->
-                  !state.versions(other).isEmpty()
-                      && caller.may(Operation.DESCRIBE, topicOf(other)))
+          .filter(other ->
+              !state.versions(other).isEmpty() && caller.may(Operation.DESCRIBE, topicOf(other)))
           .flatMap(other -> tryFind(find, other))
           // A consumer must get the same schema back for this id and subject.
-          .filter(
-              version ->
-                  state.contextOf(subject, version.id()).equals(Contexts.of(version.subject())))
+          .filter(version ->
+              state.contextOf(subject, version.id()).equals(Contexts.of(version.subject())))
           .findFirst()
           .orElseThrow(() -> missing);
     }

@@ -96,13 +96,12 @@ final class SchemaApiRoutes {
             ? given.substring(Contexts.ANY.length())
             : Contexts.qualify(request.context, given);
     return request.state.all().stream()
-        .filter(
-            version -> {
-              String context = Contexts.of(version.subject());
-              return anyContext
-                  ? version.subject().startsWith(prefix, context.length())
-                  : version.subject().startsWith(prefix) && context.equals(Contexts.of(prefix));
-            })
+        .filter(version -> {
+          String context = Contexts.of(version.subject());
+          return anyContext
+              ? version.subject().startsWith(prefix, context.length())
+              : version.subject().startsWith(prefix) && context.equals(Contexts.of(prefix));
+        })
         .filter(version -> request.selects(version) && request.mayRead(version))
         .sorted(ORDER);
   }
@@ -123,11 +122,10 @@ final class SchemaApiRoutes {
     Stream<ObjectNode> ids =
         request.state.withGuid(guid(request)).stream()
             .filter(request::mayRead)
-            .map(
-                version ->
-                    JsonMappers.object()
-                        .put("context", Contexts.name(Contexts.of(version.subject())))
-                        .put("id", version.id()));
+            .map(version ->
+                JsonMappers.object()
+                    .put("context", Contexts.name(Contexts.of(version.subject())))
+                    .put("id", version.id()));
     return RegistryResponse.list(ids.distinct().toList(), id -> id);
   }
 

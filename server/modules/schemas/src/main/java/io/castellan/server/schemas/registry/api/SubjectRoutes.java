@@ -79,16 +79,15 @@ final class SubjectRoutes {
       // An import chooses ids, which all subjects share.
       request.require(Operation.ALTER_CONFIGS, "");
     }
-    return change.map(
-        version ->
-            // A client caches a schema that it gets here in place of the one that it has sent.
-            RegistryResponse.of(
-                !proposal.equals(sent) || proposal.differsFrom(version)
-                    ? SchemaViews.version(request, version)
-                    : JsonMappers.object()
-                        .put("id", version.id())
-                        .put("version", version.number())
-                        .put("guid", version.guid().toString())));
+    return change.map(version ->
+        // A client caches a schema that it gets here in place of the one that it has sent.
+        RegistryResponse.of(
+            !proposal.equals(sent) || proposal.differsFrom(version)
+                ? SchemaViews.version(request, version)
+                : JsonMappers.object()
+                    .put("id", version.id())
+                    .put("version", version.number())
+                    .put("guid", version.guid().toString())));
   }
 
   static RegistryResponse compatibility(RegistryRequest request) {

@@ -258,10 +258,9 @@ public final class Proposal {
     Contract contract = nextContract();
     String own = contract.property(group);
     List<Version> earlier = new ArrayList<>(state.versions(subject));
-    earlier.removeIf(
-        version ->
-            version.deleted()
-                || (!group.isEmpty() && !Objects.equals(own, version.schema().property(group))));
+    earlier.removeIf(version ->
+        version.deleted()
+            || (!group.isEmpty() && !Objects.equals(own, version.schema().property(group))));
     Collections.reverse(earlier);
     boolean onlyLatest = !Configs.level(config).transitive() && !earlier.isEmpty();
     return incompatibilities(onlyLatest ? earlier.subList(0, 1) : earlier);
@@ -300,9 +299,8 @@ public final class Proposal {
     Stream<String> used =
         reserved.stream()
             .filter(parsed()::hasField)
-            .map(
-                name ->
-                    "The new schema has a field that conflicts with the reserved field " + name);
+            .map(name ->
+                "The new schema has a field that conflicts with the reserved field " + name);
     Stream<String> released =
         earlier.stream()
             .limit(1)
@@ -332,13 +330,12 @@ public final class Proposal {
         !isImport()
             && Long.toString(state.nextVersion(subject)).equals(sent.property(Contract.VERSION));
     Version existing =
-        find(
-            version ->
-                !version.deleted()
-                    && !asksForNext
-                    && (wantedId == 0 || version.id() == wantedId)
-                    && (number == 0 || version.number() == number)
-                    && hasContract(version, defaults));
+        find(version ->
+            !version.deleted()
+                && !asksForNext
+                && (wantedId == 0 || version.id() == wantedId)
+                && (number == 0 || version.number() == number)
+                && hasContract(version, defaults));
     if (existing != null) {
       return RegistryChange.none(existing);
     }

@@ -21,9 +21,8 @@ public final class RegistryJson {
 
   private static final ObjectMapper MAPPER =
       JsonMappers.strict(
-              JsonFactories.limited(
-                  limits ->
-                      limits.maxTokenCount(MAX_TOKENS).maxNestingDepth(SchemaLimits.MAX_DEPTH)))
+              JsonFactories.limited(limits ->
+                  limits.maxTokenCount(MAX_TOKENS).maxNestingDepth(SchemaLimits.MAX_DEPTH)))
           .build();
 
   private RegistryJson() {}

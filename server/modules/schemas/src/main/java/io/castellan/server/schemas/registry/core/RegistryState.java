@@ -175,11 +175,10 @@ public final class RegistryState {
         versions(key.subject()).stream()
             .filter(version -> version.number() <= last && !version.deleted())
             .forEach(version -> replace(version.key(), version.asDeleted()));
-        shadowed.replaceAll(
-            (place, version) ->
-                place.subject().equals(key.subject()) && place.version() <= last
-                    ? version.asDeleted()
-                    : version);
+        shadowed.replaceAll((place, version) ->
+            place.subject().equals(key.subject()) && place.version() <= last
+                ? version.asDeleted()
+                : version);
       }
       case CLEAR_SUBJECT ->
           Stream.concat(List.copyOf(shadowed.values()).stream(), all().stream())
@@ -216,9 +215,8 @@ public final class RegistryState {
     return holder == null
         ? List.of()
         : shadowed.values().stream()
-            .filter(
-                version ->
-                    version.id() == holder.id() && isIn(Contexts.of(holder.subject()), version))
+            .filter(version ->
+                version.id() == holder.id() && isIn(Contexts.of(holder.subject()), version))
             .toList();
   }
 

@@ -105,10 +105,8 @@ public final class Schema {
   public List<SchemaReference> referencesFrom(String subject) {
     String context = Contexts.of(subject);
     return references.stream()
-        .map(
-            to ->
-                new SchemaReference(
-                    to.name(), Contexts.qualify(context, to.subject()), to.version()))
+        .map(to ->
+            new SchemaReference(to.name(), Contexts.qualify(context, to.subject()), to.version()))
         .toList();
   }
 

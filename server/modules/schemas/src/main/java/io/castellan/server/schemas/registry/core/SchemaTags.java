@@ -66,11 +66,10 @@ public final class SchemaTags {
   }
 
   private static void collect(ParsedSchema schema, Map<Entity, Set<String>> to) {
-    schema.retag(
-        (type, paths, tags) -> {
-          add(to, new Entity(type, paths.get(0)), tags);
-          return tags;
-        });
+    schema.retag((type, paths, tags) -> {
+      add(to, new Entity(type, paths.get(0)), tags);
+      return tags;
+    });
   }
 
   /** Lists in a response the records and fields that have one of some tags, or with * any. */
@@ -80,16 +79,15 @@ public final class SchemaTags {
     if (version.schema().mayHaveTags()) {
       collect(new ResolvingParser(state).parse(version), all);
     }
-    all.forEach(
-        (entity, tags) -> {
-          if (wanted.contains("*") || !Collections.disjoint(tags, wanted)) {
-            ObjectNode item = view.withArrayProperty("schemaTags").addObject();
-            item.putObject("schemaEntity")
-                .put("entityPath", entity.path)
-                .put("entityType", entity.type.name().toLowerCase(Locale.ROOT));
-            item.set("tags", RegistryJson.of(tags));
-          }
-        });
+    all.forEach((entity, tags) -> {
+      if (wanted.contains("*") || !Collections.disjoint(tags, wanted)) {
+        ObjectNode item = view.withArrayProperty("schemaTags").addObject();
+        item.putObject("schemaEntity")
+            .put("entityPath", entity.path)
+            .put("entityType", entity.type.name().toLowerCase(Locale.ROOT));
+        item.set("tags", RegistryJson.of(tags));
+      }
+    });
   }
 
   boolean isEmpty() {

@@ -390,13 +390,13 @@ class RegistryApiTest {
       quoteCharacter = '`',
       textBlock =
           """
-      AVRO     | sr_field  | B.b | n.B.b | {'type':'record','name':'n.A','fields':[{'name':'a','type':['null',{'type':'array','items':{'type':'record','name':'B','fields':[{'name':'b','type':'int'}]}}]}]}
-      AVRO     | sr_record | n.A | n.A   | {'type':'record','name':'n.A','fields':[]}
-      PROTOBUF | sr_field  | .A.B.o.b | A.B.b | package n; message A { message B { oneof o { bool b = 1 [deprecated = true, (confluent.field_meta) = {doc: 'd'}]; } } }
-      PROTOBUF | sr_record | A   | A     | message A {}
-      JSON     | sr_field  | object.a.oneof.1.array.object.b | object.a.array.object.b | {'properties':{'a':{'oneOf':[{'type':'null'},{'items':{'properties':{'b':{}}}}]}}}
-      JSON     | sr_record | object.$defs.A.object | object.$defs.A.object | {'$defs':{'A':{'type':'object'}}}
-      """)
+          AVRO     | sr_field  | B.b | n.B.b | {'type':'record','name':'n.A','fields':[{'name':'a','type':['null',{'type':'array','items':{'type':'record','name':'B','fields':[{'name':'b','type':'int'}]}}]}]}
+          AVRO     | sr_record | n.A | n.A   | {'type':'record','name':'n.A','fields':[]}
+          PROTOBUF | sr_field  | .A.B.o.b | A.B.b | package n; message A { message B { oneof o { bool b = 1 [deprecated = true, (confluent.field_meta) = {doc: 'd'}]; } } }
+          PROTOBUF | sr_record | A   | A     | message A {}
+          JSON     | sr_field  | object.a.oneof.1.array.object.b | object.a.array.object.b | {'properties':{'a':{'oneOf':[{'type':'null'},{'items':{'properties':{'b':{}}}}]}}}
+          JSON     | sr_record | object.$defs.A.object | object.$defs.A.object | {'$defs':{'A':{'type':'object'}}}
+          """)
   void tagsAreAddedFoundPropagatedAndRemoved(
       String format, String type, String path, String fullPath, String schema) {
     String plain = request(schema, ",'schemaType':'" + format + "'");

@@ -171,11 +171,11 @@ class SchemasTopicFormatTest {
       quoteCharacter = '`',
       textBlock =
           """
-      'metadata':{}                                                          | ^
-      'metadata':{'sensitive':['z','y'],'properties':{'z':'1','b':2},'tags':{'p':['U','T']}} | ^pTUb2z1yz
-      'ruleSet':{'domainRules':[{'name':'b'},{'name':'a','disabled':true}],'enableAt':'CLIENT'} | ^bTRANSFORMWRITEREADaTRANSFORMWRITEREAD^CLIENT
-      'ruleSet':{'encodingRules':[{'name':'e','mode':'READ'}],'migrationRules':[{'onFailure':'F','onSuccess':'S','expr':'x','params':{'k':'v'},'tags':['t'],'type':'T','mode':'UPGRADE','kind':'CONDITION','doc':'d','name':'m'}]},'metadata':{} | ^^mdCONDITIONUPGRADETtkvxSFeTRANSFORMREAD
-      """)
+          'metadata':{}                                                          | ^
+          'metadata':{'sensitive':['z','y'],'properties':{'z':'1','b':2},'tags':{'p':['U','T']}} | ^pTUb2z1yz
+          'ruleSet':{'domainRules':[{'name':'b'},{'name':'a','disabled':true}],'enableAt':'CLIENT'} | ^bTRANSFORMWRITEREADaTRANSFORMWRITEREAD^CLIENT
+          'ruleSet':{'encodingRules':[{'name':'e','mode':'READ'}],'migrationRules':[{'onFailure':'F','onSuccess':'S','expr':'x','params':{'k':'v'},'tags':['t'],'type':'T','mode':'UPGRADE','kind':'CONDITION','doc':'d','name':'m'}]},'metadata':{} | ^^mdCONDITIONUPGRADETtkvxSFeTRANSFORMREAD
+          """)
   void guidIsConfluents(String contract, String digested) throws Exception {
     String guid = md5("'int'" + digested.replace('^', '\1'));
     assertEquals(

@@ -323,11 +323,10 @@ final class FakeLeader implements KafkaSender {
       return ErrorCode.INVALID_PRODUCER_EPOCH;
     } else if (produced.stream()
         .limit(5)
-        .anyMatch(
-            each ->
-                each.producerEpoch() == batch.producerEpoch()
-                    && each.baseSequence() == batch.baseSequence()
-                    && each.lastSequence() == batch.lastSequence())) {
+        .anyMatch(each ->
+            each.producerEpoch() == batch.producerEpoch()
+                && each.baseSequence() == batch.baseSequence()
+                && each.lastSequence() == batch.lastSequence())) {
       return ErrorCode.NONE;
     }
     int expected = batch.producerEpoch() == last.producerEpoch() ? last.lastSequence() + 1 : 0;

@@ -27,16 +27,15 @@ final class LaneAttributeReader {
    */
   <T> T read(Supplier<T> onLane) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    lane.execute(
-        () -> {
-          try {
-            result.complete(onLane.get());
-          } catch (RuntimeException e) {
-            // Pass the exception to the JMX thread, because an uncaught exception on the lane would
-            // stop the server.
-            result.completeExceptionally(e);
-          }
-        });
+    lane.execute(() -> {
+      try {
+        result.complete(onLane.get());
+      } catch (RuntimeException e) {
+        // Pass the exception to the JMX thread, because an uncaught exception on the lane would
+        // stop the server.
+        result.completeExceptionally(e);
+      }
+    });
     try {
       return result.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {

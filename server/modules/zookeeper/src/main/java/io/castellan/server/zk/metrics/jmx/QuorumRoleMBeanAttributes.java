@@ -85,16 +85,15 @@ final class QuorumRoleMBeanAttributes {
           if (context.ensemble().role() instanceof ZabLeaderRole leading) {
             leading
                 .learners()
-                .forEach(
-                    (connection, id) -> {
-                      if (!nonVotingOnly || !peers.membership().voters().contains(id)) {
-                        text.append("LearnerHandler sid:")
-                            .append(id)
-                            .append(' ')
-                            .append(peers.addressOf(connection))
-                            .append('\n');
-                      }
-                    });
+                .forEach((connection, id) -> {
+                  if (!nonVotingOnly || !peers.membership().voters().contains(id)) {
+                    text.append("LearnerHandler sid:")
+                        .append(id)
+                        .append(' ')
+                        .append(peers.addressOf(connection))
+                        .append('\n');
+                  }
+                });
           }
           return text.toString();
         });

@@ -58,16 +58,15 @@ final class ZkDynamicMBean implements DynamicMBean {
   @Override
   public AttributeList getAttributes(String[] names) {
     Map<String, Object> values = new LinkedHashMap<>();
-    laneReader.read(
-        () -> {
-          for (String name : names) {
-            ZkMBeanAttribute attribute = attributes.get(name);
-            if (attribute != null && attribute.onLane()) {
-              values.put(name, attribute.value().get());
-            }
-          }
-          return values.size();
-        });
+    laneReader.read(() -> {
+      for (String name : names) {
+        ZkMBeanAttribute attribute = attributes.get(name);
+        if (attribute != null && attribute.onLane()) {
+          values.put(name, attribute.value().get());
+        }
+      }
+      return values.size();
+    });
     AttributeList list = new AttributeList(names.length);
     for (String name : names) {
       ZkMBeanAttribute attribute = attributes.get(name);
@@ -108,26 +107,24 @@ final class ZkDynamicMBean implements DynamicMBean {
         getClass().getName(),
         description,
         attributes.values().stream()
-            .map(
-                attribute ->
-                    new MBeanAttributeInfo(
-                        attribute.name(),
-                        attribute.type(),
-                        attribute.description(),
-                        true,
-                        false,
-                        false))
+            .map(attribute ->
+                new MBeanAttributeInfo(
+                    attribute.name(),
+                    attribute.type(),
+                    attribute.description(),
+                    true,
+                    false,
+                    false))
             .toArray(MBeanAttributeInfo[]::new),
         null,
         operations.values().stream()
-            .map(
-                operation ->
-                    new MBeanOperationInfo(
-                        operation.name(),
-                        operation.description(),
-                        null,
-                        operation.type(),
-                        MBeanOperationInfo.ACTION))
+            .map(operation ->
+                new MBeanOperationInfo(
+                    operation.name(),
+                    operation.description(),
+                    null,
+                    operation.type(),
+                    MBeanOperationInfo.ACTION))
             .toArray(MBeanOperationInfo[]::new),
         null);
   }

@@ -168,13 +168,12 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
    */
   @Override
   public void close() {
-    lane.execute(
-        () -> {
-          closed = true;
-          registry.clear();
-          if (quorumBeans != null) {
-            quorumBeans.clear();
-          }
-        });
+    lane.execute(() -> {
+      closed = true;
+      registry.clear();
+      if (quorumBeans != null) {
+        quorumBeans.clear();
+      }
+    });
   }
 }

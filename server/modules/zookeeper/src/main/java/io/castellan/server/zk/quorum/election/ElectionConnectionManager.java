@@ -257,16 +257,15 @@ public final class ElectionConnectionManager implements AutoCloseable {
     if (!future.isSuccess()) {
       log.debug(
           "Cannot connect to the election port of server {}: {}", to, future.cause().toString());
-      lane.execute(
-          () -> {
-            connecting.remove(to);
-            connectBackDetector.clear(to);
-            forgetUnknownServer(to);
-            scheduleConnectRetry(to);
-            if (addresses.onUnreachable(to)) {
-              listener.onUnreachable(to);
-            }
-          });
+      lane.execute(() -> {
+        connecting.remove(to);
+        connectBackDetector.clear(to);
+        forgetUnknownServer(to);
+        scheduleConnectRetry(to);
+        if (addresses.onUnreachable(to)) {
+          listener.onUnreachable(to);
+        }
+      });
       return;
     }
     Channel channel = future.getNow();
@@ -283,15 +282,14 @@ public final class ElectionConnectionManager implements AutoCloseable {
       // connect back.
       helloWritten.addListener(ChannelFutureListener.CLOSE);
     }
-    lane.execute(
-        () -> {
-          connecting.remove(to);
-          if (keepConnection) {
-            onConnected(to, context);
-          } else {
-            onConnectBackRequested(to);
-          }
-        });
+    lane.execute(() -> {
+      connecting.remove(to);
+      if (keepConnection) {
+        onConnected(to, context);
+      } else {
+        onConnectBackRequested(to);
+      }
+    });
   }
 
   /**
@@ -372,11 +370,10 @@ public final class ElectionConnectionManager implements AutoCloseable {
           return String.valueOf(e.getMessage());
         }
         context.close();
-        lane.execute(
-            () -> {
-              addresses.onHello(peer, address);
-              connect(peer);
-            });
+        lane.execute(() -> {
+          addresses.onHello(peer, address);
+          connect(peer);
+        });
       } else {
         lane.execute(() -> onAccepted(peer, context));
       }
@@ -410,38 +407,35 @@ public final class ElectionConnectionManager implements AutoCloseable {
 
     @Override
     public void onMessage(long from, ElectionMessage message) {
-      lane.execute(
-          () -> {
-            unansweredSinceMs.remove(from);
-            listener.onMessage(from, message);
-          });
+      lane.execute(() -> {
+        unansweredSinceMs.remove(from);
+        listener.onMessage(from, message);
+      });
     }
 
     @Override
     public void afterMessages(Runnable task) {
-      lane.execute(
-          () -> {
-            if (!stopped) {
-              // Run the task, which resumes reading from the peer, only if this manager has not
-              // been stopped. After stop(), the event loop that the task needs may have shut down.
-              task.run();
-            }
-          });
+      lane.execute(() -> {
+        if (!stopped) {
+          // Run the task, which resumes reading from the peer, only if this manager has not
+          // been stopped. After stop(), the event loop that the task needs may have shut down.
+          task.run();
+        }
+      });
     }
 
     @Override
     public void onClosed(long peer, ChannelHandlerContext context) {
-      lane.execute(
-          () -> {
-            if (!connections.remove(peer, context)) {
-              return;
-            }
-            if (addresses.isMember(peer)) {
-              reconnect(peer);
-            } else {
-              lastSent.remove(peer);
-            }
-          });
+      lane.execute(() -> {
+        if (!connections.remove(peer, context)) {
+          return;
+        }
+        if (addresses.isMember(peer)) {
+          reconnect(peer);
+        } else {
+          lastSent.remove(peer);
+        }
+      });
     }
 
     /**

@@ -74,10 +74,9 @@ public final class QuorumElectionAddresses {
 
   private static List<InetSocketAddress> of(ServerLine server) {
     return server.addresses().stream()
-        .map(
-            a ->
-                InetSocketAddress.createUnresolved(
-                    a.host(), a.electionPort() == 0 ? a.quorumPort() : a.electionPort()))
+        .map(a ->
+            InetSocketAddress.createUnresolved(
+                a.host(), a.electionPort() == 0 ? a.quorumPort() : a.electionPort()))
         .toList();
   }
 

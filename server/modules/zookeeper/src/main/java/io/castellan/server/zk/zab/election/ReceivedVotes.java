@@ -51,12 +51,11 @@ final class ReceivedVotes {
 
   private Set<Long> agreeing(ReceivedVote reference) {
     Set<Long> servers = new HashSet<>();
-    byServer.forEach(
-        (serverId, received) -> {
-          if (agree(received, reference)) {
-            servers.add(serverId);
-          }
-        });
+    byServer.forEach((serverId, received) -> {
+      if (agree(received, reference)) {
+        servers.add(serverId);
+      }
+    });
     return servers;
   }
 

@@ -26,14 +26,13 @@ public final class HierarchicalQuorumVerifier implements ZabQuorumVerifier {
     this.groupOfVoter = Map.copyOf(groupOfVoter);
     Map<Long, Long> voters = new HashMap<>();
     Map<Long, Long> groups = new HashMap<>();
-    groupOfVoter.forEach(
-        (voter, group) -> {
-          long weight = weights.getOrDefault(voter, DEFAULT_WEIGHT);
-          voters.put(voter, weight);
-          if (weight > 0) {
-            groups.merge(group, weight, Long::sum);
-          }
-        });
+    groupOfVoter.forEach((voter, group) -> {
+      long weight = weights.getOrDefault(voter, DEFAULT_WEIGHT);
+      voters.put(voter, weight);
+      if (weight > 0) {
+        groups.merge(group, weight, Long::sum);
+      }
+    });
     this.weightOfVoter = Map.copyOf(voters);
     this.weightOfGroup = Map.copyOf(groups);
   }

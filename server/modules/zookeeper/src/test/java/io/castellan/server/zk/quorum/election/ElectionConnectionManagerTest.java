@@ -149,12 +149,11 @@ class ElectionConnectionManagerTest {
   }
 
   private static byte[] vote() {
-    return bytes(
-        writer -> {
-          int mark = writer.beginLength();
-          VOTE.write(writer);
-          writer.endLength(mark);
-        });
+    return bytes(writer -> {
+      int mark = writer.beginLength();
+      VOTE.write(writer);
+      writer.endLength(mark);
+    });
   }
 
   private final class CountingListener implements ElectionConnectionManager.Listener {

@@ -35,9 +35,8 @@ class FastLeaderElectionSimulationTest {
     for (long seed = 1; seed <= SEEDS; seed++) {
       SimulatedElectionCluster cluster =
           new SimulatedElectionCluster(seed, majority(voters), observers);
-      cluster.servers.forEach(
-          server ->
-              server.save(cluster.simulation.between(0, 2), cluster.simulation.between(0, 3)));
+      cluster.servers.forEach(server ->
+          server.save(cluster.simulation.between(0, 2), cluster.simulation.between(0, 3)));
       FaultInjector faultInjector = cluster.faultInjector();
       cluster.startAll();
       faultInjector.start();

@@ -155,10 +155,9 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
     recorder.onVote(host.id(), current);
     output
         .notifications()
-        .forEach(
-            notification ->
-                links.send(
-                    host.id(), (int) notification.to(), new Notification(notification.message())));
+        .forEach(notification ->
+            links.send(
+                host.id(), (int) notification.to(), new Notification(notification.message())));
     ZabElectionResult result = output.result();
     if (result != null) {
       simulation.trace("server " + host.id() + " " + result);
@@ -209,12 +208,11 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
   /** Checks which followers are alive, and starts a new epoch when they first form a quorum. */
   private void checkQuorum(FastLeaderElection current) {
     Set<Long> followers = new HashSet<>(Set.of((long) host.id()));
-    lastPingMs.forEach(
-        (id, atMs) -> {
-          if (host.nowMs() - atMs <= TIMEOUT_MS / 2) {
-            followers.add(id);
-          }
-        });
+    lastPingMs.forEach((id, atMs) -> {
+      if (host.nowMs() - atMs <= TIMEOUT_MS / 2) {
+        followers.add(id);
+      }
+    });
     if (!quorumVerifier.isQuorum(followers)) {
       return;
     }

@@ -41,12 +41,11 @@ class ZabQuorumVerifierTest {
       }
       ZabQuorumVerifier majority = new MajorityQuorumVerifier(groups.keySet());
       Properties plain = new Properties();
-      config.forEach(
-          (k, v) -> {
-            if (k.toString().startsWith("server.")) {
-              plain.put(k, v);
-            }
-          });
+      config.forEach((k, v) -> {
+        if (k.toString().startsWith("server.")) {
+          plain.put(k, v);
+        }
+      });
       assertSameQuorums(seed, new QuorumMaj(plain), majority, servers);
       members.forEach((group, ids) -> config.setProperty("group." + group, ids.toString()));
       assertSameQuorums(
