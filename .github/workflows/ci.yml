@@ -28,7 +28,7 @@ jobs:
     timeout-minutes: ${{ matrix.part == 'ci' && 90 || 360 }}
     container:
       # Debian 12, whose packages .ci/install installs, with Git and Node.js.
-      image: node:20-bookworm
+      image: node:26-bookworm
       # An init process reaps the servers that tests leave to it. Chromium needs the shared memory. The tests of the image's
       # layout and of the package, and the soak test, create namespaces.
       options: --init --shm-size=1g --privileged
@@ -40,11 +40,11 @@ jobs:
           # The upgrade tests compile earlier releases, and --changed needs the merge base.
           fetch-depth: 0
           persist-credentials: false
-      - name: Install the JDK and Maven
+      - name: Prepare the container
         timeout-minutes: 10
         run: |
           apt-get -q update
-          apt-get -qy install --no-install-recommends openjdk-17-jdk-headless maven zstd
+          apt-get -qy install --no-install-recommends zstd
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           # Java takes its home directory from the user's account, and the runner sets another HOME.
           mkdir -p "$HOME/.m2"
@@ -53,6 +53,11 @@ jobs:
         timeout-minutes: 10
         with:
           init-shell: none
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 25
+      - run: .ci/install maven && echo "$HOME/.cache/castellan-maven/bin" >>"$GITHUB_PATH"
       - uses: actions/cache@v4
         with:
           path: |
@@ -91,7 +96,7 @@ jobs:
 
   kind:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    # This runner has Docker, kind, kubectl, Helm and Maven.
+    # This runner has Docker, kind, kubectl and Helm.
     runs-on: ubuntu-24.04
     strategy:
       fail-fast: false
@@ -110,8 +115,9 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - run: .ci/install maven && echo "$HOME/.cache/castellan-maven/bin" >>"$GITHUB_PATH"
       - run: exec .ci/kind -Dcastellan.matrix=full
       - uses: actions/upload-artifact@v4
         if: failure() || cancelled()
