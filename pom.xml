@@ -959,7 +959,7 @@
     <profile>
       <id>ci</id>
       <properties>
-        <error-prone.arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir -Xep:FutureReturnValueIgnored:OFF -Xep:SameNameButDifferent:OFF -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -Xep:ArrayRecordComponent:OFF</error-prone.arg>
+        <error-prone.arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir -Xep:FutureReturnValueIgnored:OFF -Xep:SameNameButDifferent:OFF -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -Xep:ArrayRecordComponent:OFF -Xep:MixedMutabilityReturnType:OFF</error-prone.arg>
         <compat.tests>*Test</compat.tests>
         <excludedGroups/>
       </properties>

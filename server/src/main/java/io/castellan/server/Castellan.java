@@ -176,7 +176,7 @@ public final class Castellan {
       StrimziPod pod = StrimziPod.inImage();
       ServerConfig config = pod.prepare(System.getenv(), properties);
       try {
-        var unused = pod.startAgent(config, health); // It ends with the process.
+        var _ = pod.startAgent(config, health); // It ends with the process.
       } catch (IOException e) {
         throw new StartException(e);
       }

@@ -244,7 +244,7 @@ public final class Node implements AutoCloseable {
       if (fatalFailure != null) {
         // This thread was interrupted by stopAfterFailure, so report the fatal failure that caused
         // the interrupt.
-        boolean unused = Thread.interrupted();
+        var _ = Thread.interrupted();
         startFailure = new StartException(fatalFailure);
       }
     }

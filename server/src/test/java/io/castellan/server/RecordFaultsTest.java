@@ -152,7 +152,7 @@ class RecordFaultsTest {
         printed
             .toString(UTF_8)
             .lines()
-            .sorted(Comparator.comparing(line -> line.charAt(0)))
+            .sorted(Comparator.comparingInt(line -> line.charAt(0)))
             .toList(),
         topic);
   }
@@ -296,7 +296,7 @@ class RecordFaultsTest {
   private String proxy(int port) throws IOException {
     InetAddress loopback = InetAddress.getLoopbackAddress();
     var listener = resources.add(new ServerSocket(0, 50, loopback));
-    var unused =
+    var _ =
         threads.submit(() -> {
           while (true) {
             Socket client = listener.accept();

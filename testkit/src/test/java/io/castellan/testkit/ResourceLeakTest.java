@@ -74,7 +74,7 @@ class ResourceLeakTest {
     Map<Object, Object> properties = Map.copyOf(System.getProperties());
     // Load Snappy before listing the temporary files. The Kafka client's Snappy extracts a native
     // library that stays on disk until the JVM exits, which would look like a leak.
-    int unused = Snappy.maxCompressedLength(0);
+    var _ = Snappy.maxCompressedLength(0);
     Set<Path> files = temporaryFiles();
     // Warm up with a few start-stop cycles before measuring, so that class loading, open jars and
     // buffer pools do not look like leaks.

@@ -83,14 +83,11 @@ public record BasicProperties(
         continue;
       }
       flags |= flag(i);
-      if (value instanceof String text) {
-        out.shortString(text);
-      } else if (value instanceof FieldTable table) {
-        out.table(table);
-      } else if (value instanceof Integer octet) {
-        out.uint8(octet);
-      } else {
-        out.int64((Long) value);
+      switch (value) {
+        case String text -> out.shortString(text);
+        case FieldTable table -> out.table(table);
+        case Integer octet -> out.uint8(octet);
+        default -> out.int64((Long) value);
       }
     }
     return ByteBufUtil.getBytes(buffer.setShort(0, flags));

@@ -89,7 +89,7 @@ class SpringBrokerRelayTest {
   }
 
   private BlockingQueue<Message<?>> inbox(String browser) {
-    return inboxes.computeIfAbsent(browser, unused -> new LinkedBlockingQueue<>());
+    return inboxes.computeIfAbsent(browser, _ -> new LinkedBlockingQueue<>());
   }
 
   private void send(String browser, StompCommand command, Map<String, String> headers) {

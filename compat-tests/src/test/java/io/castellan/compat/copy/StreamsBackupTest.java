@@ -123,7 +123,7 @@ class StreamsBackupTest {
     var timer = Executors.newSingleThreadScheduledExecutor();
     running.<AutoCloseable>add(timer::shutdownNow);
     var ids = new AtomicInteger();
-    var unused =
+    var _ =
         timer.scheduleAtFixedRate(
             () -> {
               int id = ids.incrementAndGet();

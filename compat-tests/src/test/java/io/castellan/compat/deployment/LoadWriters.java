@@ -127,7 +127,7 @@ final class LoadWriters {
     try (KafkaProducer<String, String> producer = new KafkaProducer<>(patient)) {
       while (!stopped) {
         int number = records.next();
-        var unused =
+        var _ =
             producer.send(
                 new ProducerRecord<>(NAME, number % PARTITIONS, null, Integer.toString(number)),
                 (metadata, error) -> {

@@ -167,7 +167,7 @@ class DebianPackageTest {
     ThirdParty.require(
         Files.isExecutable(Path.of("/usr/bin/dpkg-deb")), "dpkg-deb is not installed");
     return packages.stream()
-        .max(Comparator.comparing(file -> file.toFile().lastModified()))
+        .max(Comparator.comparingLong(file -> file.toFile().lastModified()))
         .orElseThrow();
   }
 }

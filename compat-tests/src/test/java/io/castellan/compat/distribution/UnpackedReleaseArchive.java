@@ -51,7 +51,7 @@ final class UnpackedReleaseArchive implements AutoCloseable {
     List<Path> archives = list(target, "castellan-*.tar.gz");
     ThirdParty.require(!archives.isEmpty(), "there is no release archive; mvn verify builds it");
     archive =
-        archives.stream().max(Comparator.comparing(file -> file.toFile().lastModified())).get();
+        archives.stream().max(Comparator.comparingLong(file -> file.toFile().lastModified())).get();
     scratch = directory.toRealPath();
     Path parent = Files.createDirectory(scratch.resolve("unpacked here"));
     execute(parent, "", List.of("tar", "xzf", archive.toString()));

@@ -99,7 +99,7 @@ final class ApacheCliToolWorker {
   private static void removeToolSecurityProviders(ClassLoader libraries) {
     for (Provider provider : Security.getProviders()) {
       Class<?> type = provider.getClass();
-      if (type.getName().startsWith("org.apache.") && type.getClassLoader() != libraries) {
+      if (type.getName().startsWith("org.apache.") && !libraries.equals(type.getClassLoader())) {
         Security.removeProvider(provider.getName());
       }
     }

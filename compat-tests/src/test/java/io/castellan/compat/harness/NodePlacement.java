@@ -82,7 +82,7 @@ public final class NodePlacement
   @Override
   public void afterAll(ExtensionContext context) throws InterruptedException {
     afterEach(context);
-    if (context.getParent().orElseThrow() == context.getRoot()) {
+    if (context.getParent().orElseThrow().equals(context.getRoot())) {
       assertEquals(List.of(), InJvmNode.killAll(), "The test left these nodes running");
     }
   }

@@ -94,7 +94,7 @@ public final class SeaweedServer implements AutoCloseable {
   }
 
   private int allocate(String name) {
-    return ports.computeIfAbsent(name, unused -> FreePorts.free());
+    return ports.computeIfAbsent(name, _ -> FreePorts.free());
   }
 
   /** The S3 port opens before a volume server has registered. */

@@ -1,5 +1,7 @@
 package io.castellan.compat.kafka;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.compat.client.ConsumerGroupHistoryRecorder;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
@@ -132,7 +134,8 @@ final class ConsumerProcessLauncher implements AutoCloseable {
   /** Waits for a process that was signalled to stop, and asserts that it exits cleanly. */
   void awaitExit(String name) {
     try {
-      String error = running.remove(name).get(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      String error =
+          requireNonNull(running.remove(name)).get(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       if (!error.isEmpty()) {
         throw new AssertionError(error);
       }

@@ -103,7 +103,7 @@ class ExactlyOnceCrashTest {
      * be paused and fenced. Without KIP-447, its replacement could fetch stale offsets while the
      * paused client's transaction is still pending.
      */
-    Fault fault(int faultIndex) {
+    private Fault fault(int faultIndex) {
       Fault fault = FAULTS.get(faultIndex % FAULTS.size());
       return fault == Fault.CLIENT_FENCED && release != null && !release.isAtLeast(2, 5)
           ? Fault.CLIENT_KILLED

@@ -54,7 +54,7 @@ class ForgottenConnectionsTest {
 
   private static void commitRecord(KafkaProducer<String, String> producer) {
     producer.beginTransaction();
-    var unused = producer.send(new ProducerRecord<>("t", "value"));
+    var _ = producer.send(new ProducerRecord<>("t", "value"));
     producer.commitTransaction();
   }
 }

@@ -96,7 +96,7 @@ final class KafkaTestSetupClient implements AutoCloseable {
           () -> {
             for (var record : consumer.poll(Duration.ofMillis(50))) {
               values
-                  .computeIfAbsent(record.partition(), unused -> new ArrayList<>())
+                  .computeIfAbsent(record.partition(), _ -> new ArrayList<>())
                   .add(record.value());
             }
             return ends.entrySet().stream()

@@ -35,7 +35,7 @@ class ReplicaInApacheClusterTest {
    *
    * @param protocol the {@code inter.broker.protocol.version} of all brokers
    */
-  private record ApacheBrokers(ApacheRelease release, String protocol) {}
+  record ApacheBrokers(ApacheRelease release, String protocol) {}
 
   private static final int BATCH = 200;
   private static final List<String> BROKER_CONFIG =

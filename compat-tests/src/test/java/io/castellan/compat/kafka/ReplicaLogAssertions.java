@@ -53,7 +53,7 @@ final class ReplicaLogAssertions {
           next = batch.nextOffset();
           // Batches are equal if their bytes are.
           for (long covered = batch.baseOffset(); covered < next; covered++) {
-            assertEquals(seen.computeIfAbsent(covered, unused -> batch), batch, where);
+            assertEquals(seen.computeIfAbsent(covered, _ -> batch), batch, where);
           }
         }
       }

@@ -92,7 +92,7 @@ class ShareRedeliveryParityTest {
                 new StringSerializer())) {
       admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
       for (int i = 0; i < RECORDS; i++) {
-        var unused = producer.send(new ProducerRecord<>("t", "v"));
+        var _ = producer.send(new ProducerRecord<>("t", "v"));
       }
       producer.flush();
       admin.alterShareGroupOffsets("g", Map.of(new TopicPartition("t", 0), 0L)).all().get();

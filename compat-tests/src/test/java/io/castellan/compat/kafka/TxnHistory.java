@@ -169,7 +169,7 @@ final class TxnHistory {
     if (!transcript.isEmpty()) { // The coordinator of the previous history runs until the reset.
       collect(PAUSE, events);
     }
-    events.sort(Comparator.comparing(event -> event.charAt(0)));
+    events.sort(Comparator.comparingInt(event -> event.charAt(0)));
     transcript.add(String.join(", ", commands) + " -> " + String.join("; ", events));
   }
 

@@ -114,11 +114,11 @@ final class NodeProcesses implements AutoCloseable {
   }
 
   private int port(int id) {
-    return ports.computeIfAbsent(id, unused -> FreePorts.free());
+    return ports.computeIfAbsent(id, _ -> FreePorts.free());
   }
 
   private String controllerAddress(int id) {
-    return "127.0.0.1:" + controllerPorts.computeIfAbsent(id, unused -> FreePorts.free());
+    return "127.0.0.1:" + controllerPorts.computeIfAbsent(id, _ -> FreePorts.free());
   }
 
   /** Starts nodes together, because each waits for a quorum. */

@@ -158,7 +158,7 @@ final class AmqpEnsemble implements AutoCloseable {
   }
 
   BrokerLifecycle.Connector brokerConnector() {
-    return ZkBrokerLifecycle.connector(unused -> inProcess());
+    return ZkBrokerLifecycle.connector(_ -> inProcess());
   }
 
   private ZkClientConnectionConfig inProcess() {
@@ -374,7 +374,7 @@ final class AmqpEnsemble implements AutoCloseable {
         KeeperError error = response.get(leftMs, TimeUnit.MILLISECONDS).error();
         if (error != KeeperError.OK) {
           log.info("Retrying a change of the cluster's nodes error={}", error);
-          boolean unused = connects.tryAcquire(RETRY_MS, TimeUnit.MILLISECONDS);
+          var _ = connects.tryAcquire(RETRY_MS, TimeUnit.MILLISECONDS);
         }
         return error == KeeperError.OK;
       } catch (TimeoutException | ExecutionException e) {

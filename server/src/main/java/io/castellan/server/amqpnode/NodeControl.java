@@ -178,7 +178,7 @@ final class NodeControl implements BrokerService.Dependent, HealthSource, AutoCl
     synchronized (startLock) {
       starter = null;
       if (cancelled) {
-        boolean unused = Thread.interrupted();
+        var _ = Thread.interrupted();
         failure =
             failure == null
                 ? null
@@ -209,7 +209,7 @@ final class NodeControl implements BrokerService.Dependent, HealthSource, AutoCl
   private void onJoining(ClusterMembership joining) {
     membership = joining;
     if (!store.halfForgotten().isEmpty()) {
-      var unused = joining.forceRecovery();
+      var _ = joining.forceRecovery();
     }
   }
 

@@ -99,12 +99,12 @@ final class QuorumDescriber implements MetadataQuorumDescriber {
     CompletableFuture<Optional<QuorumState>> result = new CompletableFuture<>();
     CompletableFuture<Optional<QuorumState>> shared =
         latest.updateAndGet(previous -> previous.isDone() ? result : previous);
-    if (shared == result) {
+    if (result.equals(shared)) {
       var timeout =
           transport
               .eventLoops()
               .schedule(() -> result.complete(Optional.empty()), TIMEOUT_SECONDS, TimeUnit.SECONDS);
-      var unused = result.thenRun(() -> timeout.cancel(false));
+      var _ = result.thenRun(() -> timeout.cancel(false));
       var unusedToo =
           describeIfLeader()
               .thenAccept(local -> {
@@ -197,7 +197,7 @@ final class QuorumDescriber implements MetadataQuorumDescriber {
           onEnd.run();
         }
       });
-      var unused = result.thenRun(() -> Dialer.close(connection));
+      var _ = result.thenRun(() -> Dialer.close(connection));
     }
   }
 
@@ -259,7 +259,7 @@ final class QuorumDescriber implements MetadataQuorumDescriber {
     protected void channelRead0(ChannelHandlerContext context, ByteBuf request) {
       if (!requested) {
         requested = true;
-        var unused =
+        var _ =
             (request.readByte() == MAY_FORWARD ? describe() : describeIfLeader())
                 .thenAccept(
                     state -> state.ifPresentOrElse(s -> respond(context, s), context::close));

@@ -184,7 +184,7 @@ final class ClusterFinder implements AutoCloseable {
             channel
                 .pipeline()
                 .addLast(new Responder(ControllerAuthHandler.install(channel, name, auth, codecs)));
-            var unused = ControllerListener.closeAfter(channel, ControllerProbe.TIMEOUT_MS);
+            var _ = ControllerListener.closeAfter(channel, ControllerProbe.TIMEOUT_MS);
           }
         };
     for (Endpoint endpoint : config.node().listeners().bound()) {

@@ -132,7 +132,7 @@ final class ControllerProbe implements AutoCloseable {
             () -> result.complete(new ControllerAnswer(Kind.SILENT, "no response")),
             TIMEOUT_MS,
             TimeUnit.MILLISECONDS);
-    var unused = result.thenRun(() -> Dialer.close(connect));
+    var _ = result.thenRun(() -> Dialer.close(connect));
     return result;
   }
 

@@ -81,7 +81,7 @@ public final class ClassArchive {
     try (formatted;
         NettyTransport transport = NettyTransport.open("training", 1);
         var client = connect(transport, kafkaPort, login)) {
-      var unused = new ClassArchiveKafkaWorkload(client).run(1);
+      var _ = new ClassArchiveKafkaWorkload(client).run(1);
       onListening.accept("kafka", zooKeeperPort);
       onListening.accept("kafka", kafkaPort);
     }

@@ -118,7 +118,7 @@ final class ConfigChecker {
   private static void checkKraft(KraftConfig config) throws IOException {
     requireDirectory("metadata.log.dir or log.dirs", config.node().metadataDir(), true);
     if (config.raft() != null) {
-      var unused = new FirstStart(config); // Finds the first voters, which may fail.
+      var _ = new FirstStart(config); // Finds the first voters, which may fail.
     }
     checkListeners(
         config.settings(),
@@ -166,7 +166,7 @@ final class ConfigChecker {
       throw new ConfigException(unusable.get(0));
     }
     warnings.addAll(unusable);
-    var unused = PrometheusAddress.parse(System::getProperty);
+    var _ = PrometheusAddress.parse(System::getProperty);
     if (config.zooKeeper().tls() != null) {
       TlsContext.open(config.zooKeeper().tls());
     }

@@ -105,7 +105,7 @@ public record ServerConfig(
       return withoutKafka.withWarnings(warnings);
     }
     // Reject an invalid metrics address now, before ZooKeeper starts and writes its files.
-    var unused = PrometheusAddress.parse(systemProperties::get);
+    var _ = PrometheusAddress.parse(systemProperties::get);
     ServerConfig config =
         ServerPropertiesParser.load(
             brokerFile,

@@ -15,7 +15,7 @@ final class StandaloneRegistryCheck {
   private StandaloneRegistryCheck() {}
 
   static void run(StandaloneRegistryConfig config) {
-    var unused = PrometheusAddress.parse(System::getProperty);
+    var _ = PrometheusAddress.parse(System::getProperty);
     try {
       for (SchemaRegistryConfig.Listener listener : config.registry().listeners()) {
         if (listener.tls() != null) {

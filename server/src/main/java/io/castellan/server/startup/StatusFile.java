@@ -79,7 +79,7 @@ public final class StatusFile implements AutoCloseable {
     if (modifiedMs != touchedMs && modifiedMs != 0) {
       touchedMs = modifiedMs;
       long askedAt = heartbeat;
-      var unused = health.canStop().thenAcceptAsync(found -> onVerdict(found, askedAt), lane);
+      var _ = health.canStop().thenAcceptAsync(found -> onVerdict(found, askedAt), lane);
     }
     write();
     lane.schedule(INTERVAL_MS, this::repeat);
@@ -116,7 +116,7 @@ public final class StatusFile implements AutoCloseable {
     } catch (IOException e) {
       // A heartbeat that stands still would get the server restarted. Without one it is only
       // unready.
-      boolean unused = path.toFile().delete();
+      var _ = path.toFile().delete();
       if (!failing) {
         log.warn("Cannot write the health check's status file={} reason={}", path, e.toString());
       }

@@ -104,7 +104,7 @@ final class StrimziAgent implements AutoCloseable {
     if (health.isRunning() || node.isBroker()) {
       respondReady(call, health.isRunning());
     } else {
-      var unused =
+      var _ =
           probe
               .isOpen(LOOPBACK, node.self().address().port())
               .thenAccept(open -> respondReady(call, open));
@@ -126,7 +126,7 @@ final class StrimziAgent implements AutoCloseable {
     } else if (metrics == null) {
       respondState(call, BrokerState.STARTING.code(), MetricsSnapshot.EMPTY);
     } else {
-      var unused =
+      var _ =
           metrics
               .read()
               .orTimeout(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS)

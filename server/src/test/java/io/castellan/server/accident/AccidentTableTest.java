@@ -78,7 +78,7 @@ class AccidentTableTest {
     Map<String, Runnable> cells = new LinkedHashMap<>();
     for (Deployment column : Deployment.values()) {
       Site plan = new Site(directory, false);
-      Workload unused = column.define.apply(plan);
+      var _ = column.define.apply(plan);
       for (Accident row : Accident.values()) {
         for (String victim : row.victims.apply(plan).map(Victim::name).toList()) {
           add(

@@ -72,7 +72,7 @@ final class Machine {
 
   /** Returns the port to which the named listener binds. */
   int port(String listener) {
-    return ports.computeIfAbsent(listener, unused -> FreePorts.free());
+    return ports.computeIfAbsent(listener, _ -> FreePorts.free());
   }
 
   /** Returns a machine with the same id and a copy of the volumes, on other ports. */

@@ -66,7 +66,7 @@ final class PowerCuts {
           thread.getThreadGroup().uncaughtException(thread, failure);
           Runtime.getRuntime().halt(1);
         });
-    Closer unused = TrialLog.install();
+    var _ = TrialLog.install();
     for (String cell : List.of(args).subList(1, args.length)) {
       String[] parts = cell.split("\\.", 2);
       new PowerCuts(Path.of(args[0], cell), Deployment.valueOf(parts[0]))

@@ -50,7 +50,7 @@ final class TieredSite implements AutoCloseable {
     this.site = site;
     brokers = layout.apply(site);
     broker = brokers.get(0);
-    var unused = new TieredWorkload(site, brokers);
+    var _ = new TieredWorkload(site, brokers);
     store = Files.createDirectories(site.stores.get(0).path());
     closer.add(TrialLog.install());
     closer.add(site.network);

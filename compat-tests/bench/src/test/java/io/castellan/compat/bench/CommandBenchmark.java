@@ -157,7 +157,7 @@ final class CommandBenchmark {
     builder.environment().put("CASTELLAN_OPTS", "-Xmx128m");
     long startNanos = System.nanoTime();
     Process process = builder.start();
-    var unused =
+    var _ =
         process
             .onExit()
             .orTimeout(TIMEOUT_MINUTES, TimeUnit.MINUTES)

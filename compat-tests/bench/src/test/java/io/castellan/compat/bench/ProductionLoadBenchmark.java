@@ -150,7 +150,7 @@ final class ProductionLoadBenchmark implements AutoCloseable {
       BrokerUnderTest kind, ProductionBenchmarkWorkload load, List<Step> steps) {
     List<double[]> rounds = new ArrayList<>();
     try (BrokerUnderTest.Running broker = kind.start(load.usesTls() ? key : null)) {
-      var unused =
+      var _ =
           WarmUp.of(
               kind.label(),
               List.of(broker.target().servers().kafka()),

@@ -89,7 +89,7 @@ final class RegistryBenchmark {
         String place = "\"subject\":\"%s\",\"version\":%d".formatted(subject(i), i % VERSIONS + 1);
         String key = "{\"keytype\":\"SCHEMA\"," + place + ",\"magic\":1}";
         String value = "{%s,\"id\":%d,%s,\"deleted\":false}".formatted(place, i + 1, schema(i));
-        var unused = producer.send(new ProducerRecord<>("_schemas", key, value));
+        var _ = producer.send(new ProducerRecord<>("_schemas", key, value));
       }
     }
   }

@@ -79,7 +79,7 @@ final class SteadyLoad implements AutoCloseable {
       producers.get(i % PRODUCERS).send(new ProducerRecord<>(topic, key, value));
     }
     long[] nanos = new long[records * GROUPS];
-    Arrays.setAll(nanos, unused -> nextLatency());
+    Arrays.setAll(nanos, _ -> nextLatency());
     Arrays.sort(nanos);
     return nanos[(int) (nanos.length * 0.99)] / 1e6;
   }

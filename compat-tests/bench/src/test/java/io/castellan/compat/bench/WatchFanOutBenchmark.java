@@ -19,7 +19,7 @@ final class WatchFanOutBenchmark {
 
   static void measure(BenchmarkRun run) {
     // Otherwise the first server would get a slower client than the second.
-    var unused = measure(false);
+    var _ = measure(false);
     run.add(measure(true), measure(false));
   }
 

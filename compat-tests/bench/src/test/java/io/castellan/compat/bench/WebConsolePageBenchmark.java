@@ -188,7 +188,7 @@ final class WebConsolePageBenchmark {
             request(registryPort, "/subjects/subject-" + i + "/versions")
                 .header("Content-Type", "application/json")
                 .POST(HttpRequest.BodyPublishers.ofString(body));
-        String unused = successfulBody(send(request.build()));
+        var _ = successfulBody(send(request.build()));
       }
     }
   }

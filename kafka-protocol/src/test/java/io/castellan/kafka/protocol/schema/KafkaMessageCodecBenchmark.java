@@ -147,7 +147,7 @@ final class KafkaMessageCodecBenchmark {
       operation.run();
     }
     for (int round = 0; round < ROUNDS; round++) {
-      long thread = Thread.currentThread().getId();
+      long thread = Thread.currentThread().threadId();
       long bytesBefore = THREADS.getThreadAllocatedBytes(thread);
       long before = THREADS.getCurrentThreadCpuTime();
       long until = System.nanoTime() + ROUND_NANOS;

@@ -177,7 +177,7 @@ final class ZnodeChanges {
   private void encryptPasswords(
       String path, Map<String, String> config, Map<String, String> stored) {
     Set<String> foreign = new HashSet<>();
-    var unused = cipher.decode(stored, foreign::add);
+    var _ = cipher.decode(stored, foreign::add);
     if (path.equals(ownConfigPath) || (foreign.isEmpty() && cipher.hasSecret())) {
       if (!cipher.hasSecret() && config.keySet().stream().anyMatch(cipher::isPassword)) {
         throw new MigrationException(

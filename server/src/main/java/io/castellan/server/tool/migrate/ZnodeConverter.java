@@ -94,7 +94,7 @@ final class ZnodeConverter {
     }
     for (MetadataRecord record : records) {
       try {
-        var unused = version.versionOf(record);
+        var _ = version.versionOf(record);
       } catch (IllegalArgumentException e) {
         throw new MigrationException("%s. Choose a later --release-version", e.getMessage());
       }

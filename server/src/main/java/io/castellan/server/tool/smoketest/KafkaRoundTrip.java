@@ -52,7 +52,7 @@ record KafkaRoundTrip(KafkaClusterClient kafka, String keptTopic) implements Rou
           + keptTopic
           + ", which remains because delete.topic.enable is false";
     }
-    try (Closeable unused = () -> ignoring(Kind.NOT_FOUND, () -> topics.delete(name))) {
+    try (Closeable _ = () -> ignoring(Kind.NOT_FOUND, () -> topics.delete(name))) {
       topics.create(name, brokers, (short) Math.min(brokers, MAX_REPLICAS), CONFIG);
       return exchange(name, name);
     }

@@ -66,7 +66,7 @@ record FeatureOptions(MetadataVersion version, Map<Feature, Short> levels) {
 
   /** Implements {@code feature-dependencies}. */
   static void printDependencies(StorageToolOptions options, PrintStream out) {
-    var unused = options.required(Option.FEATURE);
+    var _ = options.required(Option.FEATURE);
     for (String text : options.all(Option.FEATURE)) {
       Level level = Level.parse(text);
       Map<String, Short> needed =

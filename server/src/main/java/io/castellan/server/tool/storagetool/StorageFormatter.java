@@ -90,8 +90,7 @@ public final class StorageFormatter {
         throw new ConfigException("SCRAM is only supported in metadata.version 3.5-IV2 or later.");
       }
     } else if (node.isController()) {
-      var unused =
-          ControllerScramUsers.withListedUsers(scram, settings, List.of(ScramHash.values()));
+      var _ = ControllerScramUsers.withListedUsers(scram, settings, List.of(ScramHash.values()));
     }
     Voter self = quorum.voters().get(node.nodeId());
     for (Path directory : unformatted) {

@@ -112,7 +112,7 @@ class MessageRoutesTest {
     String next = "/topics/tail/messages?from=live&limit=2&cursor=" + second.get("cursor").asText();
     assertEquals(List.of(), values(console.api(next)));
 
-    var unused =
+    var _ =
         IntStream.range(0, 1_500)
             .mapToObj(i -> producer.send(new ProducerRecord<>("tail", "v" + i)))
             .toList();

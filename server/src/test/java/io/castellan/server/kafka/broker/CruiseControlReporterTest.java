@@ -247,7 +247,7 @@ class CruiseControlReporterTest {
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir);
         KafkaConsumer<byte[], byte[]> consumer = consumer(broker, 1)) {
       broker.logCluster().createTopic(TOPIC, 1, 1, Map.of()).join();
-      var unused = broker.brokerMetrics().read().join();
+      var _ = broker.brokerMetrics().read().join();
       Await.strictly(() -> {
         consumer.poll(Duration.ofMillis(50));
         return fetchTimes(broker, "RemoteTimeMs").count() > 1;

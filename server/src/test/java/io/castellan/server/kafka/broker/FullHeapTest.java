@@ -281,10 +281,10 @@ class FullHeapTest {
   void changeThatZooKeeperCannotAnnounceIsUndone() throws Exception {
     create("config").get();
     byte[] before = zk.getData("/config/topics/config", false, null);
-    try (AutoCloseable unused = quota("/config/changes", 1)) {
+    try (var _ = quota("/config/changes", 1)) {
       assertRefused(setRetention("config"));
     }
-    try (AutoCloseable unused = quota("/kafka-acl-changes", 1)) {
+    try (var _ = quota("/kafka-acl-changes", 1)) {
       assertRefused(admin.createAcls(List.of(acl("undone"))).all());
     }
 
@@ -296,7 +296,7 @@ class FullHeapTest {
   @Test
   void topicWithoutRoomForItsPartitionStatesCanBeDeletedOrCompleted() throws Exception {
     int znodes = zk.getAllChildrenNumber("/brokers/topics") + 1;
-    try (AutoCloseable unused = quota("/brokers/topics", znodes + 2)) {
+    try (var _ = quota("/brokers/topics", znodes + 2)) {
       for (String topic : List.of("deleted", "completed")) {
         // CreateTopics would wait for the leaders.
         zk.create(

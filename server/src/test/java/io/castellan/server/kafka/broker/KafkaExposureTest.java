@@ -84,7 +84,7 @@ class KafkaExposureTest {
     keys.merge("listeners", ",CONTROLLER://127.0.0.1:" + metadataPort, String::concat);
     keys.put("controller.listener.names", "CONTROLLER");
     keys.put("controller.quorum.voters", "0@127.0.0.1:" + metadataPort);
-    try (Node unused = Node.start(KraftConfig.of(keys));
+    try (var _ = Node.start(KraftConfig.of(keys));
         RawKafkaClient client = kafka()) {
       assertOneWarning("password hashes", "on CONTROLLER and MAIN", "authorizer.class.name");
       publish();
@@ -95,7 +95,7 @@ class KafkaExposureTest {
     }
     secure("org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     keys.put("sasl.mechanism.controller.protocol", "PLAIN");
-    try (Node unused = Node.start(KraftConfig.of(keys))) {
+    try (var _ = Node.start(KraftConfig.of(keys))) {
       assertClosed();
     }
   }
@@ -132,7 +132,7 @@ class KafkaExposureTest {
             "org.apache.zookeeper.server.auth.SASLAuthenticationProvider");
     ZKClientConfig anonymous = new ZKClientConfig();
     anonymous.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, "false");
-    try (Node unused = Node.start(ZooCfg.of(zooCfg, Map.of(JAAS, file)), BrokerConfig.of(keys));
+    try (var _ = Node.start(ZooCfg.of(zooCfg, Map.of(JAAS, file)), BrokerConfig.of(keys));
         ZooKeeper zk = new ZooKeeper(address, 30_000, event -> {}, anonymous)) {
       assertClosed();
       for (String parent : List.of("/brokers/topics/", "/config/topics/")) {

@@ -280,7 +280,7 @@ class KraftBrokerTest {
             "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
             "allow.everyone.if.no.acl.found", "true",
             "super.users", "User:root"));
-    var unused = config(); // Formats the directory, which with a second voter would wait for it.
+    var _ = config(); // Formats the directory, which with a second voter would wait for it.
     keys.merge("controller.quorum.voters", ",2@127.0.0.1:" + FreePorts.free(), String::concat);
     BrokerConfig config = requireNonNull(KraftConfig.of(keys).raft());
     try (KraftNode node = KraftNode.start(config, (lane, cause) -> failures.add(cause))) {

@@ -403,7 +403,7 @@ class OperationsMetricsTest {
       assertEquals(bytes, value("ReassignmentBytesOutPerSec"), "the reassignment has ended");
     }
     Await.strictly(() -> admin.describeCluster().nodes().get().size() == 1);
-    var unused = admin.deleteTopics(List.of("moved"));
+    var _ = admin.deleteTopics(List.of("moved"));
     Await.eventually(() ->
         assertEquals(
             List.of(1L, 1L, 1L, 1L),

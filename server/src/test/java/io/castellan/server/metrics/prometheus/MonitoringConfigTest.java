@@ -113,8 +113,7 @@ class MonitoringConfigTest {
           ports.add(ensemble.prometheusPort(id));
         }
 
-        try (MetricsTestWorkload unused =
-            new MetricsTestWorkload("127.0.0.1:" + broker.address(0).getPort())) {
+        try (var _ = new MetricsTestWorkload("127.0.0.1:" + broker.address(0).getPort())) {
           assertReturnData(program, ports, OPTIONAL_FEATURE.negate());
         }
       }

@@ -68,18 +68,14 @@ public final class Multi {
 
   private static Part readPart(int type, JuteReader reader) {
     @Nullable OpCode op = OpCode.fromCode(type);
-    if (op == OpCode.CREATE || op == OpCode.CREATE2 || op == OpCode.CREATE_CONTAINER) {
-      return create(op, readCreate(reader));
-    } else if (op == OpCode.CREATE_TTL) {
-      return createTtl(CreateTtl.Request.read(reader));
-    } else if (op == OpCode.DELETE) {
-      return new Part(op, Delete.Request.read(reader));
-    } else if (op == OpCode.SET_DATA) {
-      return new Part(op, SetData.Request.read(reader));
-    } else if (op == OpCode.CHECK) {
-      return new Part(op, Check.Request.read(reader));
-    }
-    throw JuteException.of("multi type", type, "1, 2, 5, 13, 15, 19 or 21");
+    return switch (op) {
+      case CREATE, CREATE2, CREATE_CONTAINER -> create(op, readCreate(reader));
+      case CREATE_TTL -> createTtl(CreateTtl.Request.read(reader));
+      case DELETE -> new Part(op, Delete.Request.read(reader));
+      case SET_DATA -> new Part(op, SetData.Request.read(reader));
+      case CHECK -> new Part(op, Check.Request.read(reader));
+      case null, default -> throw JuteException.of("multi type", type, "1, 2, 5, 13, 15, 19 or 21");
+    };
   }
 
   /**

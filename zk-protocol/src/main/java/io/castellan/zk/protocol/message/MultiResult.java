@@ -27,22 +27,16 @@ public sealed interface MultiResult
 
   /** Returns the opcode to put in this result's multi header. */
   private OpCode type() {
-    if (this instanceof Create.Response) {
-      return OpCode.CREATE;
-    } else if (this instanceof Create2.Response) {
-      return OpCode.CREATE2;
-    } else if (this instanceof Delete.Response) {
-      return OpCode.DELETE;
-    } else if (this instanceof SetData.Response) {
-      return OpCode.SET_DATA;
-    } else if (this instanceof Check.Response) {
-      return OpCode.CHECK;
-    } else if (this instanceof GetData.Response) {
-      return OpCode.GET_DATA;
-    } else if (this instanceof GetChildren.Response) {
-      return OpCode.GET_CHILDREN;
-    }
-    return OpCode.ERROR;
+    return switch (this) {
+      case Create.Response _ -> OpCode.CREATE;
+      case Create2.Response _ -> OpCode.CREATE2;
+      case Delete.Response _ -> OpCode.DELETE;
+      case SetData.Response _ -> OpCode.SET_DATA;
+      case Check.Response _ -> OpCode.CHECK;
+      case GetData.Response _ -> OpCode.GET_DATA;
+      case GetChildren.Response _ -> OpCode.GET_CHILDREN;
+      default -> OpCode.ERROR;
+    };
   }
 
   /** Reads all results, up to and including the terminating header. */
@@ -68,23 +62,17 @@ public sealed interface MultiResult
 
   private static MultiResult readOne(int type, JuteReader reader) {
     @Nullable OpCode op = OpCode.fromCode(type);
-    if (op == OpCode.CREATE) {
-      return Create.Response.read(reader);
-    } else if (op == OpCode.CREATE2) {
-      return Create2.Response.read(reader);
-    } else if (op == OpCode.DELETE) {
-      return new Delete.Response();
-    } else if (op == OpCode.SET_DATA) {
-      return SetData.Response.read(reader);
-    } else if (op == OpCode.CHECK) {
-      return new Check.Response();
-    } else if (op == OpCode.GET_DATA) {
-      return GetData.Response.read(reader);
-    } else if (op == OpCode.GET_CHILDREN) {
-      return GetChildren.Response.read(reader);
-    } else if (op == OpCode.ERROR) {
-      return ErrorResult.read(reader);
-    }
-    throw JuteException.of("multi result type", type, "1, 2, 4, 5, 8, 13, 15 or -1");
+    return switch (op) {
+      case CREATE -> Create.Response.read(reader);
+      case CREATE2 -> Create2.Response.read(reader);
+      case DELETE -> new Delete.Response();
+      case SET_DATA -> SetData.Response.read(reader);
+      case CHECK -> new Check.Response();
+      case GET_DATA -> GetData.Response.read(reader);
+      case GET_CHILDREN -> GetChildren.Response.read(reader);
+      case ERROR -> ErrorResult.read(reader);
+      case null, default ->
+          throw JuteException.of("multi result type", type, "1, 2, 4, 5, 8, 13, 15 or -1");
+    };
   }
 }

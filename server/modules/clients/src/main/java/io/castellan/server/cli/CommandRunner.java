@@ -87,15 +87,13 @@ public final class CommandRunner {
 
   /** The message of a failed file operation is often only the file's name. */
   private static String describe(Exception e) {
-    if (e instanceof UncheckedIOException wrapper && wrapper.getCause() != null) {
-      return describe(wrapper.getCause());
-    } else if (e instanceof NoSuchFileException) {
-      return e.getMessage() + ": no such file or directory";
-    } else if (e instanceof AccessDeniedException) {
-      return e.getMessage() + ": permission denied";
-    } else if (e instanceof FileAlreadyExistsException) {
-      return e.getMessage() + ": the file exists";
-    }
-    return Objects.requireNonNullElse(e.getMessage(), e.toString());
+    return switch (e) {
+      case UncheckedIOException wrapper when wrapper.getCause() != null ->
+          describe(wrapper.getCause());
+      case NoSuchFileException _ -> e.getMessage() + ": no such file or directory";
+      case AccessDeniedException _ -> e.getMessage() + ": permission denied";
+      case FileAlreadyExistsException _ -> e.getMessage() + ": the file exists";
+      default -> Objects.requireNonNullElse(e.getMessage(), e.toString());
+    };
   }
 }

@@ -255,7 +255,7 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
     long leftNanos = nanosLeft();
     if (leftNanos < tickNanos) {
       // The next tick would be late.
-      var unused = ctx.executor().schedule(this::checkTimeout, leftNanos, TimeUnit.NANOSECONDS);
+      var _ = ctx.executor().schedule(this::checkTimeout, leftNanos, TimeUnit.NANOSECONDS);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.castellan.server.kafkaclient;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +27,7 @@ public final class BrokerPool implements AutoCloseable {
   public synchronized void retain(Set<Integer> brokerIds) {
     for (int id : List.copyOf(open.keySet())) {
       if (!brokerIds.contains(id)) {
-        open.remove(id).close();
+        requireNonNull(open.remove(id)).close();
       }
     }
   }

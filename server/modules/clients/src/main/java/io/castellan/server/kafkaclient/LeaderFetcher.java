@@ -78,7 +78,7 @@ public final class LeaderFetcher<T> {
             .computeIfAbsent(brokerId, id -> new ConsumerFetchSession(readCommitted))
             .next(places, maxBytes, FETCH_WAIT_MS, read);
     var request = new Request<>(brokerId, places, cluster.submit(brokerId, call, false));
-    var unused = request.results.whenComplete((results, failure) -> answered.add(request));
+    var _ = request.results.whenComplete((results, failure) -> answered.add(request));
   }
 
   /** Returns the next response, or null if none arrives in time. */

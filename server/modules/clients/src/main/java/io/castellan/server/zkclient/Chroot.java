@@ -47,17 +47,18 @@ record Chroot(String prefix) {
    */
   Multi.Part toMultiPart(ZkMultiOperation write) {
     String path = absolute(write.path());
-    if (write instanceof ZkMultiOperation.CreateNode create) {
-      return new Multi.Part(
-          OpCode.CREATE,
-          new Create.Request(path, create.data(), create.acl(), create.mode().flags()));
-    } else if (write instanceof ZkMultiOperation.SetNode set) {
-      return new Multi.Part(OpCode.SET_DATA, new SetData.Request(path, set.data(), set.version()));
-    } else if (write instanceof ZkMultiOperation.DeleteNode delete) {
-      return new Multi.Part(OpCode.DELETE, new Delete.Request(path, delete.version()));
-    }
-    return new Multi.Part(
-        OpCode.CHECK, new Check.Request(path, ((ZkMultiOperation.CheckVersion) write).version()));
+    return switch (write) {
+      case ZkMultiOperation.CreateNode create ->
+          new Multi.Part(
+              OpCode.CREATE,
+              new Create.Request(path, create.data(), create.acl(), create.mode().flags()));
+      case ZkMultiOperation.SetNode set ->
+          new Multi.Part(OpCode.SET_DATA, new SetData.Request(path, set.data(), set.version()));
+      case ZkMultiOperation.DeleteNode delete ->
+          new Multi.Part(OpCode.DELETE, new Delete.Request(path, delete.version()));
+      case ZkMultiOperation.CheckVersion check ->
+          new Multi.Part(OpCode.CHECK, new Check.Request(path, check.version()));
+    };
   }
 
   Create.Response readCreateResponse(JuteReader reader) {

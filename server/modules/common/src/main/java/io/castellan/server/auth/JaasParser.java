@@ -206,7 +206,7 @@ final class JaasParser {
     boolean beforeQuote = isAtQuote();
     position = start;
     if (beforeQuote || (file != null && text.startsWith("/", position))) {
-      boolean unused = hasToken();
+      var _ = hasToken();
     }
     if (position == text.length()) {
       throw error("unexpected end of the JAAS config. It must end with ;");

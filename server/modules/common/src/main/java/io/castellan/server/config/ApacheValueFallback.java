@@ -151,7 +151,7 @@ final class ApacheValueFallback {
         continue;
       }
       try {
-        HostPort unused = HostPort.parse(CONNECT, server, 1);
+        var _ = HostPort.parse(CONNECT, server, 1);
       } catch (ConfigException e) {
         return false;
       }
@@ -235,7 +235,7 @@ final class ApacheValueFallback {
       ConfigFile file, String key, List<String> names, Predicate<Path> holdsData) {
     for (String name : names) {
       try {
-        Path unused = Path.of(name.trim());
+        var _ = Path.of(name.trim());
       } catch (InvalidPathException e) {
         throw new ConfigException(file.describeLocation(key) + ": " + ConfigException.describe(e));
       }
@@ -268,7 +268,7 @@ final class ApacheValueFallback {
    */
   private static void rejectIfUnencodable(ConfigFile file, String key, String literal) {
     try {
-      Path unused = Path.of(literal);
+      var _ = Path.of(literal);
     } catch (InvalidPathException unencodable) {
       Path pattern = path(literal.replaceFirst("(?s)[^\\p{ASCII}].*", "_"));
       if (pattern == null) {

@@ -58,7 +58,7 @@ public record ConnectionTimeouts(int setupMs, int maxSetupMs, int requestMs, lon
 
   /** Throws what {@link #with} would, while the caller can still name the source of the keys. */
   public static void check(Map<String, String> keys) {
-    var unused = BROKER.with(keys);
+    var _ = BROKER.with(keys);
   }
 
   public ConnectionTimeouts withRequestMs(int ms) {

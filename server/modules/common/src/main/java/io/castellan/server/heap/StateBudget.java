@@ -206,7 +206,7 @@ public final class StateBudget {
 
     private void add(StateKind kind, long delta) {
       if (!closed) {
-        held.computeIfAbsent(kind, unused -> new AtomicLong()).addAndGet(delta);
+        held.computeIfAbsent(kind, _ -> new AtomicLong()).addAndGet(delta);
         StateBudget.this.add(kind, delta);
       }
     }

@@ -152,7 +152,7 @@ public final class BlockingHttpClient implements AutoCloseable {
     RequestSocket socket = new RequestSocket();
     CompletableFuture<?> end =
         new CompletableFuture<>().orTimeout(timeouts.totalMs, TimeUnit.MILLISECONDS);
-    var unused = end.whenComplete((ended, timeout) -> socket.abort());
+    var _ = end.whenComplete((ended, timeout) -> socket.abort());
     inFlight.add(socket);
     try {
       if (closed) {

@@ -197,6 +197,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // The next request has its own consumer.
   private void afterChunk(HttpBodyConsumer consumer, boolean last) {
     storing = false;
     if (body != consumer) {

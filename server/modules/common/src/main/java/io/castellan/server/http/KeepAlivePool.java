@@ -41,7 +41,7 @@ final class KeepAlivePool {
   synchronized void add(Connection connection) {
     CompletableFuture<?> taken =
         new CompletableFuture<>().orTimeout(maxIdleMs, TimeUnit.MILLISECONDS);
-    var unused =
+    var _ =
         taken.exceptionally(expired -> {
           RequestSocket.close(connection.tcp);
           return null;

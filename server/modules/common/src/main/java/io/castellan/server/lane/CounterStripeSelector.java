@@ -14,6 +14,6 @@ public final class CounterStripeSelector {
   }
 
   static int current(int stripes) {
-    return (int) Thread.currentThread().getId() & (stripes - 1);
+    return (int) Thread.currentThread().threadId() & (stripes - 1);
   }
 }

@@ -57,7 +57,7 @@ public final class Lane implements Executor, Watchdog.Worker, AutoCloseable {
   private static final int QUEUE_CHUNK_SIZE = 1024;
 
   /** 73 years. Deadlines are ordered by their difference, which must not overflow. */
-  private static final long MAX_DELAY_MS = TimeUnit.NANOSECONDS.toMillis(Long.MAX_VALUE / 4);
+  private static final long MAX_DELAY_MS = Long.MAX_VALUE / 4 / 1_000_000;
 
   private final String name;
   private final int capacity;

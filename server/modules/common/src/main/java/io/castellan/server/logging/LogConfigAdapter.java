@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 final class LogConfigAdapter {
   private final Configuration config = new NullConfiguration();
   private final PatternLayout layout =
-      PatternLayout.newBuilder().withPattern("%m").withCharset(UTF_8).build();
+      PatternLayout.newBuilder().setPattern("%m").setCharset(UTF_8).build();
   private final Map<Target, Appender> targets = new HashMap<>();
 
   /** Opens the outputs, and adds to the list what went wrong with their files. */
@@ -97,8 +97,8 @@ final class LogConfigAdapter {
       return FileAppender.newBuilder()
           .setName("file")
           .setLayout(layout)
-          .withFileName(path)
-          .withAppend(file.append())
+          .setFileName(path)
+          .setAppend(file.append())
           .build();
     }
     List<TriggeringPolicy> policies = new ArrayList<>();
@@ -113,26 +113,26 @@ final class LogConfigAdapter {
     RolloverStrategy strategy =
         path == null
             ? DirectWriteRolloverStrategy.newBuilder()
-                .withMaxFiles(Integer.toString(rollover.maxIndex()))
-                .withCustomActions(deletion)
-                .withConfig(config)
+                .setMaxFiles(Integer.toString(rollover.maxIndex()))
+                .setCustomActions(deletion)
+                .setConfig(config)
                 .build()
             : DefaultRolloverStrategy.newBuilder()
-                .withMin(Integer.toString(rollover.minIndex()))
-                .withMax(Integer.toString(rollover.maxIndex()))
-                .withFileIndex(rollover.newestFirst() ? "min" : "max")
-                .withCustomActions(deletion)
-                .withConfig(config)
+                .setMin(Integer.toString(rollover.minIndex()))
+                .setMax(Integer.toString(rollover.maxIndex()))
+                .setFileIndex(rollover.newestFirst() ? "min" : "max")
+                .setCustomActions(deletion)
+                .setConfig(config)
                 .build();
     return RollingFileAppender.newBuilder()
         .setName("file")
         .setLayout(layout)
         .setConfiguration(config)
-        .withFileName(path)
-        .withAppend(file.append())
-        .withFilePattern(rollover.pattern().path)
-        .withStrategy(strategy)
-        .withPolicy(
+        .setFileName(path)
+        .setAppend(file.append())
+        .setFilePattern(rollover.pattern().path)
+        .setStrategy(strategy)
+        .setPolicy(
             CompositeTriggeringPolicy.createPolicy(policies.toArray(TriggeringPolicy[]::new)))
         .build();
   }

@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -134,7 +133,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
 
   /** Runs a task at this interval on Logback's own thread. */
   public static void repeat(long intervalMs, Runnable task) {
-    Future<?> unused =
+    var _ =
         context()
             .getScheduledExecutorService()
             .scheduleWithFixedDelay(task, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
@@ -198,7 +197,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
         burst,
         System::nanoTime,
         report -> {
-          Future<?> unused =
+          var _ =
               context
                   .getScheduledExecutorService()
                   .schedule(report, SUPPRESSED_REPORT_SECONDS, TimeUnit.SECONDS);

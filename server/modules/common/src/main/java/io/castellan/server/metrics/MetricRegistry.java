@@ -86,7 +86,7 @@ public final class MetricRegistry {
    */
   public <E> PerEntityMetrics<E> forOne(E entity, MetricLabels labels) {
     List<E> one = List.of(entity);
-    return forEach(() -> one, unused -> labels);
+    return forEach(() -> one, _ -> labels);
   }
 
   /**
@@ -312,8 +312,8 @@ public final class MetricRegistry {
   }
 
   private void add(MetricDescriptor descriptor, MetricType type, String unit, Supplier<?> source) {
-    forEach(() -> ONE_SERIES, unused -> MetricLabels.NONE)
-        .add(descriptor, type, unit, unused -> source.get());
+    forEach(() -> ONE_SERIES, _ -> MetricLabels.NONE)
+        .add(descriptor, type, unit, _ -> source.get());
   }
 
   private <V> PerEntityMetrics<Map.Entry<String, V>> forEachKey(Supplier<Map<String, V>> values) {

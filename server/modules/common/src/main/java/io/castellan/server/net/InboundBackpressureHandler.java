@@ -393,7 +393,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     if (hasWork && !closing && !turnScheduled && ctx != null) {
       turnScheduled = true;
       // Unlike execute(), schedule() lets the event loop poll its sockets before the task runs.
-      Future<?> unused =
+      Future<?> _ =
           ctx.executor().schedule(() -> runTurn(ctx), turnDelayNanos, TimeUnit.NANOSECONDS);
     }
   }

@@ -106,7 +106,7 @@ public record NettyTransport(
           (ThreadFactory)
               task -> {
                 Thread thread = factory.newThread(task);
-                threadIds.add(thread.getId());
+                threadIds.add(thread.threadId());
                 return thread;
               },
           io);

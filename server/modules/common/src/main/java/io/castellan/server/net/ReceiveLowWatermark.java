@@ -64,7 +64,7 @@ final class ReceiveLowWatermark {
     // The timer is not restarted for each request, because an early reset costs only one wakeup.
     if (raise && !resetScheduled) {
       resetScheduled = true;
-      Future<?> unused =
+      Future<?> _ =
           channel.eventLoop().schedule(this::reset, RESET_DELAY_MS, TimeUnit.MILLISECONDS);
     }
   }

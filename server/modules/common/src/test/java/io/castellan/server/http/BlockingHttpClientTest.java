@@ -114,14 +114,14 @@ class BlockingHttpClientTest {
         "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nb\r\n3\r\nody\r\n0\r\n\r\n"
       })
   void readsEveryFraming(String response) throws Exception {
-    var unused = serve(socket -> respond(socket, response));
+    var _ = serve(socket -> respond(socket, response));
     assertEquals("body", get(client));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "SSH-2.0\r\n", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nbody"})
   void incompleteResponseFails(String response) {
-    var unused = serve(socket -> respond(socket, response));
+    var _ = serve(socket -> respond(socket, response));
     assertThrows(IOException.class, () -> get(client));
   }
 
@@ -130,20 +130,20 @@ class BlockingHttpClientTest {
   void responseThatIsCutAtAnyByteFails(String response) {
     for (int length = 0; length < response.length(); length++) {
       String part = response.substring(0, length);
-      var unused = serve(socket -> respond(socket, part));
+      var _ = serve(socket -> respond(socket, part));
       assertThrows(EOFException.class, () -> get(client), part);
     }
   }
 
   @Test
   void stopsReadingAtTheSizeLimit() throws Exception {
-    var unused = serve(socket -> respond(socket, "HTTP/1.0 200 OK\r\n\r\n" + "x".repeat(11)));
+    var _ = serve(socket -> respond(socket, "HTTP/1.0 200 OK\r\n\r\n" + "x".repeat(11)));
     assertNull(get(client));
   }
 
   @Test
   void timeLimitCoversTheBody() {
-    var unused =
+    var _ =
         serve(
             socket -> respond(socket, "HTTP/1.0 200 OK\r\n\r\nb") + socket.getInputStream().read());
     assertThrows(SocketTimeoutException.class, () -> get(new BlockingHttpClient(null, 200, 10)));
@@ -209,7 +209,7 @@ class BlockingHttpClientTest {
         "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nsecret\r\n"
       })
   void failureDoesNotQuoteTheResponse(String response) {
-    var unused = serve(socket -> respond(socket, response));
+    var _ = serve(socket -> respond(socket, response));
     assertEquals(
         "the response is incomplete or not HTTP",
         assertThrows(IOException.class, () -> get(client)).getMessage());
@@ -218,7 +218,7 @@ class BlockingHttpClientTest {
   @ParameterizedTest
   @ValueSource(strings = {"aaaa", "\r\nA: a", "\r\n a"})
   void headersAreBounded(String part) {
-    var unused =
+    var _ =
         serve(socket ->
             respond(socket, "HTTP/1.1 200 OK\r\nA: a" + part.repeat(40_000) + "\r\n\r\n"));
     assertThrows(IOException.class, () -> get(client));
@@ -227,7 +227,7 @@ class BlockingHttpClientTest {
   @ParameterizedTest
   @ValueSource(strings = {"204 No Content", "302 Found\r\nLocation: /a\r\nContent-Length: 0"})
   void responseWithoutABodyEndsTheRequest(String head) throws Exception {
-    var unused =
+    var _ =
         serve(socket ->
             respond(socket, "HTTP/1.1 " + head + "\r\n\r\n") + socket.getInputStream().read());
     assertEquals("", get(client));
@@ -235,7 +235,7 @@ class BlockingHttpClientTest {
 
   @Test
   void closingAbortsARequest() {
-    var unused =
+    var _ =
         serve(socket -> {
           String head = respond(socket, "");
           client.close();
@@ -288,7 +288,7 @@ class BlockingHttpClientTest {
           }
           return "";
         };
-    var unused = serve(first).thenRun(() -> hasEnded.complete(null));
+    var _ = serve(first).thenRun(() -> hasEnded.complete(null));
     assertEquals("body", get(reusing));
     isIdle.complete(null);
     hasEnded.get();

@@ -64,7 +64,7 @@ class HttpListenerLimitsTest {
   void exceedingConnectionLimitClosesOldestConnectionAndServesNewOne() throws Exception {
     try (Socket oldest = post("/hold", 1)) {
       heldBodies.take();
-      try (Socket unused = post("/hold", 1);
+      try (var _ = post("/hold", 1);
           Socket newest = post("/", 1)) {
         assertEquals("HTTP/1.1 200", status(newest));
         assertEquals(-1, oldest.getInputStream().read());
@@ -74,7 +74,7 @@ class HttpListenerLimitsTest {
 
   @Test
   void smallRequestBodyIsAcceptedWhenLargeBodiesExhaustMemoryBudget() throws Exception {
-    try (Socket unused = post("/hold", LARGE_BODY_BYTES)) {
+    try (var _ = post("/hold", LARGE_BODY_BYTES)) {
       heldBodies.take();
       assertEquals(0, budget.availablePermits());
 
@@ -86,7 +86,7 @@ class HttpListenerLimitsTest {
 
   @Test
   void closingConnectionDiscardsRequestBodyAndReleasesItsMemory() throws Exception {
-    try (Socket unused = post("/hold", LARGE_BODY_BYTES)) {
+    try (var _ = post("/hold", LARGE_BODY_BYTES)) {
       BufferedHttpBody body = heldBodies.take();
       assertArrayEquals("x".repeat(LARGE_BODY_BYTES).getBytes(US_ASCII), body.bytes());
 

@@ -142,8 +142,7 @@ public final class ConsoleServer implements AutoCloseable {
       case "/health/ready" -> respond(request, "ready", servers.nodeHealth().reasonNotReady());
       case "/health/in-sync" -> respond(request, "in sync", servers.nodeHealth().reasonNotInSync());
       case "/health/can-stop" -> {
-        var unused =
-            servers.nodeHealth().canStop().thenAccept(verdict -> respond(request, verdict));
+        var _ = servers.nodeHealth().canStop().thenAccept(verdict -> respond(request, verdict));
       }
       case "/metrics" -> scrapeWorker.submit(request, () -> scrapeIfAllowed(request));
       default -> {

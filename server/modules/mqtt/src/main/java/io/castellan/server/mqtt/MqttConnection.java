@@ -211,13 +211,13 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
           connected
               .publisher
               .whenRouted()
-              .thenCompose(unused -> connected.subscriber.subscribe(subscribe)));
+              .thenCompose(_ -> connected.subscriber.subscribe(subscribe)));
     } else if (input instanceof MqttUnsubscribeMessage unsubscribe) {
       await(
           connected
               .publisher
               .whenRouted()
-              .thenCompose(unused -> connected.subscriber.unsubscribe(unsubscribe)));
+              .thenCompose(_ -> connected.subscriber.unsubscribe(unsubscribe)));
     } else if (input instanceof MqttMessage packet && !answer(packet, connected)) {
       MqttMessageType type = packet.fixedHeader().messageType();
       if (type != MqttMessageType.PUBREL) {
@@ -231,7 +231,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
   private void await(CompletableFuture<?> change) {
     Confirm work = requireNonNull(parts).context.channel().work;
     work.expect();
-    backlog.await(change.whenComplete((unused, failure) -> work.done(true)), unused -> {});
+    backlog.await(change.whenComplete((_, failure) -> work.done(true)), _ -> {});
   }
 
   private void connect(MqttConnectMessage packet) {
@@ -407,13 +407,13 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
     connected.deliveries.close();
     channel.work.done(true);
     return MqttSession.bounded(channel.ended, client.worker)
-        .thenCompose(unused -> {
+        .thenCompose(_ -> {
           handedOver = evicted;
           connected.context.session().update(expirySeconds, keepsWill);
           connected.publisher.close();
           return connected.context.session().release();
         })
-        .thenCompose(unused -> channel.ended);
+        .thenCompose(_ -> channel.ended);
   }
 
   @Override

@@ -47,7 +47,7 @@ record MqttContext(
     session
         .writer
         .commit()
-        .whenComplete((unused, failure) -> {
+        .whenComplete((_, failure) -> {
           if (failure == null) {
             then.run();
           } else {

@@ -148,12 +148,12 @@ final class MqttDeliveries {
             close();
           }
         })
-        .whenComplete((unused, failure) -> channel.work.done(true))
+        .whenComplete((_, failure) -> channel.work.done(true))
         .exceptionallyCompose(failure ->
             MqttRefusal.is(ReplyCode.ACCESS_REFUSED, failure)
                 ? completedFuture(0)
                     .thenComposeAsync(
-                        unused -> consume(queue, qos),
+                        _ -> consume(queue, qos),
                         task ->
                             client.worker.loop().schedule(task, RETRY_MS, TimeUnit.MILLISECONDS))
                 : failedFuture(failure));
@@ -329,7 +329,7 @@ final class MqttDeliveries {
           .relay()
           .stats(queue, false)
           .exceptionally(deleted -> null)
-          .thenCompose(unused -> subscription().cancel(true));
+          .thenCompose(_ -> subscription().cancel(true));
     }
 
     @Override

@@ -111,7 +111,7 @@ final class MqttPublisher {
     try {
       accept(message, ack);
     } catch (AmqpException refusal) {
-      after(READY, unused -> refuse(ack, refusal));
+      after(READY, _ -> refuse(ack, refusal));
     }
   }
 
@@ -184,7 +184,7 @@ final class MqttPublisher {
   /** Completes once the earlier publishes have been routed. */
   CompletableFuture<Void> whenRouted() {
     CompletableFuture<Void> routed = new CompletableFuture<>();
-    after(READY, unused -> routed.complete(null));
+    after(READY, _ -> routed.complete(null));
     return routed;
   }
 
@@ -195,13 +195,13 @@ final class MqttPublisher {
     }
     channel.work.expect();
     steps.add(new Step(write, action));
-    write.whenComplete((unused, failure) -> runSteps());
+    write.whenComplete((_, failure) -> runSteps());
   }
 
   private void runSteps() {
     while (!steps.isEmpty() && steps.element().write.isDone()) {
       Step step = steps.remove();
-      step.write.whenComplete((unused, failure) -> step.action.accept(failure));
+      step.write.whenComplete((_, failure) -> step.action.accept(failure));
       channel.work.done(true);
     }
   }

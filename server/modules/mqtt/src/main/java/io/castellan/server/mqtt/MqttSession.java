@@ -208,10 +208,10 @@ final class MqttSession {
     CompletableFuture<Void> sent = completedFuture(null);
     if (will != null && record.dueMs() <= nowMs && isHeld()) {
       // Invariant: a will leaves the stored record only after it is sent, so a crash repeats it.
-      sent = sent.thenCompose(unused -> send(will, nowMs));
+      sent = sent.thenCompose(_ -> send(will, nowMs));
       update(record.expirySeconds(), false);
     }
-    sent.whenComplete((unused, failure) -> {
+    sent.whenComplete((_, failure) -> {
       if (failure != null) {
         log.warn(
             "Cannot send an MQTT client's will clientId={} vhost={} reason={}",
@@ -243,7 +243,7 @@ final class MqttSession {
     // Subscribers get it even if it cannot be retained.
     return retained
         .exceptionally(failure -> null)
-        .thenCompose(unused -> {
+        .thenCompose(_ -> {
           CompletableFuture<Void> stored = new CompletableFuture<>();
           Confirm confirm = new Confirm(delayed -> willVerdict(), ok -> stored.complete(null));
           if (isHeld()) {
@@ -252,7 +252,7 @@ final class MqttSession {
           confirm.done(true);
           return bounded(stored, worker);
         })
-        .thenCompose(unused -> retained);
+        .thenCompose(_ -> retained);
   }
 
   /** Without room for a will, its topic must not keep the value that the will takes back. */
@@ -302,8 +302,8 @@ final class MqttSession {
   private void store(boolean ended) {
     releasing = true;
     syncExpiry()
-        .thenCompose(unused -> writer.whenIdle())
-        .thenCompose(unused -> {
+        .thenCompose(_ -> writer.whenIdle())
+        .thenCompose(_ -> {
           if (ended || isDispensable()) {
             contents().forEach(writer::delete);
             writer.delete(id.key());
@@ -312,7 +312,7 @@ final class MqttSession {
           }
           return writer.commit();
         })
-        .whenComplete((unused, failure) -> {
+        .whenComplete((_, failure) -> {
           if (failure != null && MqttRefusal.is(ReplyCode.INTERNAL_ERROR, failure)) {
             store(ended); // It has timed out, and the reaper would send a will that is void.
           } else {

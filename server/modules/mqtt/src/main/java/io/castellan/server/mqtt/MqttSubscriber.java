@@ -99,10 +99,9 @@ final class MqttSubscriber {
     // The old bindings go last, so that no message is lost in between (MQTT-3.8.4-4).
     return queues
         .computeIfAbsent(subscription.queueQos(), this::openQueue)
-        .thenCompose(unused -> bind(bindings.stream(), true))
-        .thenCompose(
-            unused -> bind(old.stream().filter(binding -> !bindings.contains(binding)), false))
-        .thenApply(unused -> {
+        .thenCompose(_ -> bind(bindings.stream(), true))
+        .thenCompose(_ -> bind(old.stream().filter(binding -> !bindings.contains(binding)), false))
+        .thenApply(_ -> {
           context.subscriptions().put(subscription, bindings);
           return new Result(subscription.qos(), null, replays ? subscription : null);
         });
@@ -129,7 +128,7 @@ final class MqttSubscriber {
   private CompletableFuture<Result> unsubscribe(String name) {
     List<Binding> bindings = context.subscriptions().bindings(name);
     return bind(bindings.stream(), false)
-        .thenApply(unused -> {
+        .thenApply(_ -> {
           context.subscriptions().remove(name);
           replay.remove(name);
           return new Result(

@@ -17,7 +17,7 @@ record RetainedRestore(MqttTopics topics, Clock clock) implements RetainedImport
     try {
       message =
           RetainedMessages.read(new ClientState(vhost, RetainedMessages.TABLE, "", 0, escaped));
-      var unused = ForwardedProperties.toAmqp(message, 0, topics, clock); // It parses them.
+      var _ = ForwardedProperties.toAmqp(message, 0, topics, clock); // It parses them.
     } catch (RuntimeException e) {
       throw new IllegalArgumentException("a value is no retained message", e);
     }

@@ -73,7 +73,7 @@ final class SessionOwners {
 
   private CompletableFuture<Boolean> evict(long token) {
     MqttSession session = byToken.get(token);
-    return session == null ? completedFuture(false) : session.evict().thenApply(unused -> true);
+    return session == null ? completedFuture(false) : session.evict().thenApply(_ -> true);
   }
 
   /** Claims a client's session. It is called and completes on the client's loop. */
@@ -117,7 +117,7 @@ final class SessionOwners {
           .call(EVICT, token)
           .exceptionally(failure -> false)
           .completeOnTimeout(false, EVICT_MS, TimeUnit.MILLISECONDS)
-          .thenComposeAsync(unused -> again.get(), client.worker.loop());
+          .thenComposeAsync(_ -> again.get(), client.worker.loop());
     }
     List<Queue> queues = id.queues(broker.definitions());
     boolean resumes = !request.cleanStart() && isResumable(last, queues, nowMs);
@@ -125,7 +125,7 @@ final class SessionOwners {
     if (last != null && last.will() != null && (!resumes || last.dueMs() <= nowMs)) {
       claimed =
           settle(client.worker, id, resumes ? last : last.with(0, last.will()), token)
-              .thenCompose(unused -> again.get());
+              .thenCompose(_ -> again.get());
     } else {
       SessionRecord record =
           new SessionRecord(

@@ -118,7 +118,7 @@ final class SessionReaper {
         inFlight++;
         reap(due.state)
             .whenCompleteAsync(
-                (unused, failure) -> {
+                (_, failure) -> {
                   inFlight--;
                   if (failure != null && dueMs(due.state) <= nowMs) {
                     schedule(later);

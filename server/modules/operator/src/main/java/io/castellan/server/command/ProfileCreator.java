@@ -132,7 +132,7 @@ final class ProfileCreator implements CommandAction {
     KafkaClientSecurityConfig security =
         ClientProperties.of(entries, call.environment()).security();
     if (security.tls() != null) {
-      var unused = TlsContext.open(security.tls());
+      var _ = TlsContext.open(security.tls());
     }
     if (security.jaas() != null) {
       KafkaClientSaslLoginFactory.check(security);

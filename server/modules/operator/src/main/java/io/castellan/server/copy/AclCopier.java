@@ -35,7 +35,7 @@ public final class AclCopier {
   public static void add(ClusterClient target, List<AclCreation> acls, CopyReport report) {
     List<AclCreation> missing = new ArrayList<>(acls);
     missing.removeAll(new HashSet<>(read(target, topic -> true, "target")));
-    missing.sort(Comparator.comparing(AclCreation::permissionType));
+    missing.sort(Comparator.comparingInt(AclCreation::permissionType));
     for (List<AclCreation> some : RequestBatches.of(missing, ACLS_PER_REQUEST)) {
       var results = target.sendToAnyBroker(AclCalls.create(some));
       for (int i = 0; i < results.size(); i++) {

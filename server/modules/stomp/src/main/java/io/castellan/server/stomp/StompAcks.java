@@ -80,7 +80,7 @@ final class StompAcks {
   void add(String tag, Mode mode, long firstNumber, QueueClient.Receipt receipt, long timeoutMs) {
     long from = mode == Mode.CUMULATIVE ? firstNumber : lastNumber;
     unacked
-        .computeIfAbsent(tag, unused -> new TreeMap<>())
+        .computeIfAbsent(tag, _ -> new TreeMap<>())
         .put(lastNumber, new Entry(receipt, from, channel.client.nowMs(), timeoutMs));
     channel.client.input.keep(ENTRY_BYTES + tag.length(), false);
   }

@@ -105,7 +105,7 @@ final class StompQueues {
       Function<Queue, CompletableFuture<Void>> consume) {
     if (!destination.needsBinding()) {
       return declareTarget(destination, frame)
-          .thenCompose(unused -> consume.apply(readable(destination.key())));
+          .thenCompose(_ -> consume.apply(readable(destination.key())));
     }
     checkTopic(destination);
     String name = subscriptionName(destination, frame);

@@ -59,7 +59,7 @@ final class StompSession {
               client.output.queuedBytes() > MAX_UNREAD_BYTES
                   ? client.output.drained()
                   : completedFuture(null),
-              unused -> after(subscriptions.subscribe(frame), done -> receipts.send(receipt)));
+              _ -> after(subscriptions.subscribe(frame), done -> receipts.send(receipt)));
       case "UNSUBSCRIBE" -> after(subscriptions.unsubscribe(frame), done -> receipts.send(receipt));
       case "ACK", "NACK" -> {
         Consumer<Confirm> settlement = acks.parse(frame, subscriptions::contains);
@@ -108,7 +108,7 @@ final class StompSession {
     after(
         queues
             .declareTarget(destination, frame)
-            .thenCompose(unused -> subscriptions.replyAddress(frame)),
+            .thenCompose(_ -> subscriptions.replyAddress(frame)),
         replyTo -> {
           Message message =
               StompMessages.fromFrame(frame, destination, replyTo.orElse(null), channel);

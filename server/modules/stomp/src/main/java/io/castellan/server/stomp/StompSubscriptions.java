@@ -89,7 +89,7 @@ final class StompSubscriptions {
     return destination != null
             && destination.kind() == StompDestination.Kind.TOPIC
             && StompQueues.isDurable(frame)
-        ? consumer.cancel().thenCompose(unused -> session.queues.deleteDurable(destination, frame))
+        ? consumer.cancel().thenCompose(_ -> session.queues.deleteDurable(destination, frame))
         : consumer.cancel();
   }
 
@@ -120,7 +120,7 @@ final class StompSubscriptions {
         .queues
         .declareTemporary()
         .thenCompose(consumer::consume)
-        .thenApply(unused -> Optional.of(consumer.address()));
+        .thenApply(_ -> Optional.of(consumer.address()));
   }
 
   boolean contains(String tag) {

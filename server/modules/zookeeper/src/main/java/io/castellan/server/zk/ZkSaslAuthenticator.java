@@ -89,7 +89,7 @@ public final class ZkSaslAuthenticator {
   public static void check(ZooSasl sasl) throws IOException {
     JaasSection section = section(sasl);
     if (section != null && section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
-      var unused = nameMapper(sasl);
+      var _ = nameMapper(sasl);
       section.checkKeytab();
     } else if (section != null) {
       mechanism(section, sasl).close();

@@ -259,7 +259,6 @@ public final class TestEnsemble implements AutoCloseable {
     }
   }
 
-  /** Returns the port on which the server accepts learners when it leads. */
   /** Blocks a server's transaction log, as a slow disk does, until the future completes. */
   void stallLog(long id, CompletableFuture<?> until) {
     requireNonNull(servers.get(id)).lanes().stream()
@@ -269,6 +268,7 @@ public final class TestEnsemble implements AutoCloseable {
         .executeOnLaneThread(until::join);
   }
 
+  /** Returns the port on which the server accepts learners when it leads. */
   int quorumPort(long id) {
     return peerPort(id, 1);
   }

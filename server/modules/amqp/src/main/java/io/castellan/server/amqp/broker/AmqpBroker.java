@@ -310,7 +310,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   public CompletableFuture<Void> setMaintenance(boolean on) {
     members.setMaintenance(on);
     return completedFuture(0)
-        .thenComposeAsync(unused -> announce(), control)
+        .thenComposeAsync(_ -> announce(), control)
         .completeOnTimeout(null, ANNOUNCE_MS, TimeUnit.MILLISECONDS);
   }
 
@@ -329,7 +329,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
         .thenCompose(changed ->
             changed
                 ? completedFuture(0)
-                    .thenComposeAsync(unused -> announce(), control)
+                    .thenComposeAsync(_ -> announce(), control)
                     .thenRunAsync(this::onMembersChanged, control)
                 : completedFuture(null));
   }

@@ -74,7 +74,7 @@ public final class DirectReplies {
     // waiting for room here is their back pressure.
     return CompletableFuture.runAsync(
             () -> reply.message.forEach(requester.receiver), requester.loop)
-        .thenCompose(unused -> memory.deliveries.whenRoom())
-        .thenApply(unused -> true);
+        .thenCompose(_ -> memory.deliveries.whenRoom())
+        .thenApply(_ -> true);
   }
 }

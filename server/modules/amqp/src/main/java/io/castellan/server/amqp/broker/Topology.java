@@ -110,7 +110,7 @@ public final class Topology {
     Exchange current = definitions.exchange(exchange.vhost(), name);
     if (current != null) {
       Arguments.checkEquivalent(current, exchange);
-      return createDelayQueue(current).thenApply(unused -> false);
+      return createDelayQueue(current).thenApply(_ -> false);
     }
     checkNotReserved("exchange", name);
     Arguments.check(exchange);
@@ -121,7 +121,7 @@ public final class Topology {
     }
     // Another client may have won, so look again.
     return submit(new Change.Create(exchange))
-        .thenCompose(created -> declareExchange(access, exchange).thenApply(unused -> created));
+        .thenCompose(created -> declareExchange(access, exchange).thenApply(_ -> created));
   }
 
   private CompletableFuture<Boolean> createDelayQueue(Exchange exchange) {
@@ -230,8 +230,7 @@ public final class Topology {
       return broker
           .membership()
           .awaitNodeOrDeletion(current)
-          .thenComposeAsync(
-              unused -> declareQueue(access, wanted, connection, offsets), worker.loop());
+          .thenComposeAsync(_ -> declareQueue(access, wanted, connection, offsets), worker.loop());
     }
     return declareQueue(access, wanted, connection, offsets);
   }

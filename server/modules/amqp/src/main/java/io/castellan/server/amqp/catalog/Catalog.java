@@ -188,7 +188,7 @@ public final class Catalog {
     following = link;
     link.call(CatalogWriter.FOLLOW, definitions.version())
         .whenCompleteAsync(
-            (unused, failure) -> {
+            (_, failure) -> {
               following = null;
               if (failure != null) {
                 Optional.ofNullable(retry).ifPresent(ScheduledTaskHandle::cancel);

@@ -251,7 +251,7 @@ public final class ClusterMembership {
           new ArrayList<>(stream.partitions().get(move.partition()).replicas());
       int rank = replicas.indexOf(move.leader());
       Collections.swap(replicas, 0, rank);
-      var unused =
+      var _ =
           rank == 0
               ? cluster.electPreferred(move.topic(), List.of(move.partition()))
               : cluster.reassign(move.topic(), Map.of(move.partition(), replicas));

@@ -234,6 +234,6 @@ public final class LeaderRecovery {
                       }
                     }))
             .toArray(CompletableFuture<?>[]::new);
-    return CompletableFuture.allOf(calls).handle((unused, failure) -> tails);
+    return CompletableFuture.allOf(calls).handle((_, failure) -> tails);
   }
 }

@@ -56,7 +56,7 @@ public final class NodeLease {
     this.catalog = catalog;
     this.members = members;
     this.clock = clock;
-    peers.serve(REVISION, (link, unused) -> completedFuture(catalog.definitions().revision()));
+    peers.serve(REVISION, (link, _) -> completedFuture(catalog.definitions().revision()));
     catalog.listen((old, now) -> {
       if (now instanceof Member) {
         onMemberChanged();
@@ -152,7 +152,7 @@ public final class NodeLease {
     return link.call(REVISION, true)
         .exceptionallyCompose(failure ->
             link.isOpen()
-                ? catalog.sync().thenApply(unused -> catalog.definitions().revision())
+                ? catalog.sync().thenApply(_ -> catalog.definitions().revision())
                 : failedFuture(failure));
   }
 }

@@ -130,7 +130,7 @@ public final class ReplicaPlacer {
       sentMs.put(what, lane.clock().monotonicMs());
       send.get()
           .whenCompleteAsync(
-              (unused, failure) -> {
+              (_, failure) -> {
                 inFlight.remove(what);
                 if (failure != null) {
                   log.warn("Cannot {}; will try again reason={}", what, failure.getMessage());

@@ -188,7 +188,7 @@ final class WriterTerm {
   private <R> CompletableFuture<R> respond(R response) {
     CompletableFuture<Void> confirmed = new CompletableFuture<>();
     responses.add(confirmed);
-    return confirmed.thenApply(unused -> response);
+    return confirmed.thenApply(_ -> response);
   }
 
   private void onAttached() {

@@ -338,36 +338,40 @@ public final class AmqpLink implements AutoCloseable {
     } catch (InterruptedException e) {
       throw interrupted();
     }
-    if (next instanceof Throwable cause) {
-      throw lost(cause);
-    } else if (next instanceof DecodeError bad && !bad.error().code().closesConnection()) {
-      throw new RefusedException(
-          server + " sent a message that is too large: " + bad.error().detail(),
-          ReplyCode.CONTENT_TOO_LARGE.code());
-    } else if (next instanceof DecodeError bad) {
-      open = false;
-      throw new RefusedException(server + " does not speak AMQP 0-9-1: " + bad.error().detail());
-    }
-    return next == null ? null : check((Command) next);
+    return switch (next) {
+      case Throwable cause -> throw lost(cause);
+      case DecodeError bad when !bad.error().code().closesConnection() ->
+          throw new RefusedException(
+              server + " sent a message that is too large: " + bad.error().detail(),
+              ReplyCode.CONTENT_TOO_LARGE.code());
+      case DecodeError bad -> {
+        open = false;
+        throw new RefusedException(server + " does not speak AMQP 0-9-1: " + bad.error().detail());
+      }
+      case null -> null;
+      default -> check((Command) next);
+    };
   }
 
   private Command check(Command command) throws IOException {
-    if (command.method() instanceof ChannelMethod.Close close) {
-      hasChannel = false;
-      send(new ChannelMethod.CloseOk());
-      throw new RefusedException(server + " refused: " + close.replyText(), close.replyCode());
-    } else if (command.method() instanceof BasicMethod.Cancel) {
-      throw new IOException(server + " cancelled the consumer");
-    } else if (command.method() instanceof ConnectionMethod.Close close) {
-      open = false;
-      boolean passing =
-          close.replyCode() == ReplyCode.CONNECTION_FORCED.code()
-              || close.replyCode() == ReplyCode.INTERNAL_ERROR.code();
-      throw passing
-          ? new IOException(server + " closed the connection: " + close.replyText())
-          : new RefusedException(server + " refused: " + close.replyText());
-    }
-    return command;
+    return switch (command.method()) {
+      case ChannelMethod.Close close -> {
+        hasChannel = false;
+        send(new ChannelMethod.CloseOk());
+        throw new RefusedException(server + " refused: " + close.replyText(), close.replyCode());
+      }
+      case BasicMethod.Cancel _ -> throw new IOException(server + " cancelled the consumer");
+      case ConnectionMethod.Close close -> {
+        open = false;
+        boolean passing =
+            close.replyCode() == ReplyCode.CONNECTION_FORCED.code()
+                || close.replyCode() == ReplyCode.INTERNAL_ERROR.code();
+        throw passing
+            ? new IOException(server + " closed the connection: " + close.replyText())
+            : new RefusedException(server + " refused: " + close.replyText());
+      }
+      default -> command;
+    };
   }
 
   private IOException silent() {

@@ -113,7 +113,7 @@ final class AmqpChannel {
       // The close-ok waits for the queues, so a client that has received it knows that its earlier
       // publishes and acks have been processed, even without confirms.
       shutDown();
-      await(core.ended, unused -> confirmClose());
+      await(core.ended, _ -> confirmClose());
     } else if (!open) {
       if (method instanceof ChannelMethod.CloseOk && closeSent) {
         remove();

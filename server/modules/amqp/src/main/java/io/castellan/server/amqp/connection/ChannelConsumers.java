@@ -76,7 +76,7 @@ final class ChannelConsumers {
         && connection.output.queuedBytes() > MAX_REQUESTED_BYTES) {
       channel.await(
           connection.output.drained(),
-          unused -> {
+          _ -> {
             if (channel.isOpen() && connection.output.isOpen()) {
               handle(method);
             }
@@ -280,7 +280,7 @@ final class ChannelConsumers {
     }
     channel.await(
         consumer == null ? completedFuture(null) : consumer.cancel(),
-        unused -> channel.reply(cancel.noWait(), new BasicMethod.CancelOk(tag)));
+        _ -> channel.reply(cancel.noWait(), new BasicMethod.CancelOk(tag)));
   }
 
   /** Cancels first, so that requeued messages do not come back here. */

@@ -35,55 +35,60 @@ final class ChannelDeclarations {
   }
 
   void handle(Method method) {
-    if (method instanceof ExchangeMethod.Declare declare) {
-      declareExchange(declare);
-    } else if (method instanceof ExchangeMethod.Delete delete) {
-      channel.await(
-          topology.deleteExchange(access, Topology.strip(delete.exchange()), delete.ifUnused()),
-          deleted -> channel.reply(delete.noWait(), new ExchangeMethod.DeleteOk()));
-    } else if (method instanceof ExchangeMethod.Bind bind) {
-      bind(
-          binding(bind.source(), bind.destination(), false, bind.routingKey(), bind.arguments()),
-          true,
-          bind.noWait(),
-          new ExchangeMethod.BindOk());
-    } else if (method instanceof ExchangeMethod.Unbind unbind) {
-      bind(
-          binding(
-              unbind.source(),
-              unbind.destination(),
+    switch (method) {
+      case ExchangeMethod.Declare declare -> declareExchange(declare);
+      case ExchangeMethod.Delete delete ->
+          channel.await(
+              topology.deleteExchange(access, Topology.strip(delete.exchange()), delete.ifUnused()),
+              deleted -> channel.reply(delete.noWait(), new ExchangeMethod.DeleteOk()));
+      case ExchangeMethod.Bind bind ->
+          bind(
+              binding(
+                  bind.source(), bind.destination(), false, bind.routingKey(), bind.arguments()),
+              true,
+              bind.noWait(),
+              new ExchangeMethod.BindOk());
+      case ExchangeMethod.Unbind unbind ->
+          bind(
+              binding(
+                  unbind.source(),
+                  unbind.destination(),
+                  false,
+                  unbind.routingKey(),
+                  unbind.arguments()),
               false,
-              unbind.routingKey(),
-              unbind.arguments()),
-          false,
-          unbind.noWait(),
-          new ExchangeMethod.UnbindOk());
-    } else if (method instanceof QueueMethod.Declare declare) {
-      declareQueue(declare);
-    } else if (method instanceof QueueMethod.Bind bind) {
-      bind(
-          queueBinding(bind.exchange(), bind.queue(), bind.routingKey(), bind.arguments()),
-          true,
-          bind.noWait(),
-          new QueueMethod.BindOk());
-    } else if (method instanceof QueueMethod.Unbind unbind) {
-      bind(
-          queueBinding(unbind.exchange(), unbind.queue(), unbind.routingKey(), unbind.arguments()),
-          false,
-          false,
-          new QueueMethod.UnbindOk());
-    } else if (method instanceof QueueMethod.Purge purge) {
-      Queue queue = readable(purge.queue());
-      channel.await(
-          channel.connection.worker.queues(queue).purge(queue),
-          stats -> channel.reply(purge.noWait(), new QueueMethod.PurgeOk(stats.ready())));
-    } else if (method instanceof QueueMethod.Delete delete) {
-      channel.await(
-          topology.deleteQueue(
-              access, queueName(delete.queue()), delete.ifUnused(), delete.ifEmpty(), exclusives),
-          count -> channel.reply(delete.noWait(), new QueueMethod.DeleteOk(count)));
-    } else {
-      throw AmqpChannel.unexpected();
+              unbind.noWait(),
+              new ExchangeMethod.UnbindOk());
+      case QueueMethod.Declare declare -> declareQueue(declare);
+      case QueueMethod.Bind bind ->
+          bind(
+              queueBinding(bind.exchange(), bind.queue(), bind.routingKey(), bind.arguments()),
+              true,
+              bind.noWait(),
+              new QueueMethod.BindOk());
+      case QueueMethod.Unbind unbind ->
+          bind(
+              queueBinding(
+                  unbind.exchange(), unbind.queue(), unbind.routingKey(), unbind.arguments()),
+              false,
+              false,
+              new QueueMethod.UnbindOk());
+      case QueueMethod.Purge purge -> {
+        Queue queue = readable(purge.queue());
+        channel.await(
+            channel.connection.worker.queues(queue).purge(queue),
+            stats -> channel.reply(purge.noWait(), new QueueMethod.PurgeOk(stats.ready())));
+      }
+      case QueueMethod.Delete delete ->
+          channel.await(
+              topology.deleteQueue(
+                  access,
+                  queueName(delete.queue()),
+                  delete.ifUnused(),
+                  delete.ifEmpty(),
+                  exclusives),
+              count -> channel.reply(delete.noWait(), new QueueMethod.DeleteOk(count)));
+      default -> throw AmqpChannel.unexpected();
     }
   }
 

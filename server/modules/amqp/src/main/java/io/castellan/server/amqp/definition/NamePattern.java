@@ -20,7 +20,7 @@ public final class NamePattern {
 
   public static boolean isValid(String regex) {
     try {
-      Pattern unused = PcreDialect.compile(regex);
+      var _ = PcreDialect.compile(regex);
       return true;
     } catch (IllegalArgumentException e) {
       return false;

@@ -240,7 +240,7 @@ public final class ClientSocket {
         };
     var overdue = worker.loop().scheduleWithFixedDelay(unlock, 2, 2, TimeUnit.SECONDS);
     ended.thenRun(() -> overdue.cancel(false));
-    finish.get().thenCompose(unused -> exclusives.close()).thenRun(() -> ended.complete(null));
+    finish.get().thenCompose(_ -> exclusives.close()).thenRun(() -> ended.complete(null));
     return ended;
   }
 

@@ -221,7 +221,7 @@ public final class Connections {
   synchronized ChannelCounters totals(String vhost, BrokerWorker worker, String protocol) {
     return totals
         .computeIfAbsent(vhost, name -> new HashMap<>())
-        .computeIfAbsent(new Source(worker, protocol), unused -> new ChannelCounters(null));
+        .computeIfAbsent(new Source(worker, protocol), _ -> new ChannelCounters(null));
   }
 
   /** Counts traffic that belongs to no channel. */
@@ -277,7 +277,7 @@ public final class Connections {
                 open.add(connection.protocol().counts());
               }
             })
-        .thenApply(unused -> List.copyOf(open));
+        .thenApply(_ -> List.copyOf(open));
   }
 
   public CompletableFuture<List<ConnectionInfo>> describe() {
@@ -362,7 +362,7 @@ public final class Connections {
                 action.accept(connection);
               }
             })
-        .thenApply(unused -> List.copyOf(selected));
+        .thenApply(_ -> List.copyOf(selected));
   }
 
   private static CompletableFuture<Void> forEach(

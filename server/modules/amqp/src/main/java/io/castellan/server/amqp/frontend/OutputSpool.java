@@ -93,7 +93,7 @@ final class OutputSpool implements AutoCloseable {
   private <T> CompletableFuture<T> submit(Operation<T> operation) {
     CompletableFuture<T> result =
         last.handleAsync(
-            (unused, earlierFailure) -> {
+            (_, earlierFailure) -> {
               try {
                 return operation.run();
               } catch (IOException e) {

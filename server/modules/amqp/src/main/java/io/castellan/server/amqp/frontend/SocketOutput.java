@@ -293,7 +293,7 @@ public final class SocketOutput {
     List<ByteBuf> pieces = List.copyOf(backlog);
     awaitDisk(
         spool.append(pieces),
-        unused -> pieces.forEach(piece -> dequeue()),
+        _ -> pieces.forEach(piece -> dequeue()),
         failure -> {
           log.warn(
               "Cannot move the output for a slow client to disk; will try again client={} reason={}",

@@ -62,7 +62,7 @@ final class ClusterQuery {
     }
     return CompletableFuture.allOf(calls.values().toArray(CompletableFuture<?>[]::new))
         .thenApplyAsync(
-            unused -> {
+            _ -> {
               Map<Member, R> answers = new LinkedHashMap<>();
               calls.forEach(
                   (member, call) -> call.join().ifPresent(answer -> answers.put(member, answer)));
@@ -138,7 +138,7 @@ final class ClusterQuery {
               CompletableFuture.delayedExecutor(
                   RETRY_MS, TimeUnit.MILLISECONDS, BlockingTaskThreadPools.cpu());
           return starting && broker.clock().monotonicMs() < deadlineMs
-              ? completedFuture(0).thenComposeAsync(unused -> queues(wanted, deadlineMs), later)
+              ? completedFuture(0).thenComposeAsync(_ -> queues(wanted, deadlineMs), later)
               : completedFuture(all);
         });
   }

@@ -239,7 +239,7 @@ final class DefinitionImporter {
         broker
             .catalog()
             .submit(new Change.Put(owner))
-            .thenCompose(unused ->
+            .thenCompose(_ ->
                 CompletableFuture.allOf(
                     limits.stream()
                         .map(limit -> broker.catalog().submit(new Change.Put(limit)))

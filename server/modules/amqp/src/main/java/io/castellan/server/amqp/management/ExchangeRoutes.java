@@ -65,8 +65,7 @@ record ExchangeRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory histor
       }
     }
     return BlockingWait.result(
-        CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-            .thenApply(unused -> counts));
+        CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)).thenApply(_ -> counts));
   }
 
   private Function<Exchange, ObjectNode> renderer(

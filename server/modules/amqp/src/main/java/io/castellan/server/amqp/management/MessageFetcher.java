@@ -50,7 +50,7 @@ final class MessageFetcher implements AutoCloseable {
       return null;
     }
     return BlockingWait.result(
-            call(unused ->
+            call(_ ->
                 worker
                     .queues(queue)
                     .get(queue, new MemoryPool(0))

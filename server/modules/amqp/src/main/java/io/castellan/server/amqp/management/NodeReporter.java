@@ -147,11 +147,10 @@ final class NodeReporter {
     PeerLinks peers = broker.peers();
     peers.serve(
         NODE,
-        (link, unused) -> CompletableFuture.supplyAsync(this::node, BlockingTaskThreadPools.cpu()));
+        (link, _) -> CompletableFuture.supplyAsync(this::node, BlockingTaskThreadPools.cpu()));
     peers.serve(
-        ACTIVE,
-        (link, unused) -> broker.shards().activeConsumers().thenApply(ActiveConsumers::new));
-    peers.serve(QUEUES, (link, unused) -> queues());
+        ACTIVE, (link, _) -> broker.shards().activeConsumers().thenApply(ActiveConsumers::new));
+    peers.serve(QUEUES, (link, _) -> queues());
     peers.serve(CHANGES, (link, cursor) -> changes(cursor));
     peers.serve(
         CONNECTIONS,
@@ -295,7 +294,7 @@ final class NodeReporter {
     return CompletableFuture.supplyAsync(
             () -> calls.toArray(CompletableFuture<?>[]::new), BlockingTaskThreadPools.cpu())
         .thenCompose(CompletableFuture::allOf)
-        .thenApply(unused -> all);
+        .thenApply(_ -> all);
   }
 
   /** Returns the node's totals, given its open connections. */

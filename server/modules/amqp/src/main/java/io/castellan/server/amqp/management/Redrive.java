@@ -102,7 +102,7 @@ final class Redrive {
         new Confirm(ok -> {
           // A queue that was deleted meanwhile confirms what it drops.
           boolean arrived = ok && !broker.definitions().isDeleted(target.id());
-          Confirm acked = new Confirm(unused -> done.complete(arrived));
+          Confirm acked = new Confirm(_ -> done.complete(arrived));
           if (arrived) {
             getter.settle(delivery.receipt(), Outcome.ACK, acked);
           }

@@ -88,7 +88,7 @@ record ReplicaRoutes(AmqpBroker broker) {
   }
 
   private ManagementResponse startRebalance(ManagementRequest request) {
-    var unused = broker.membership().rebalance(topic -> true);
+    var _ = broker.membership().rebalance(topic -> true);
     return ManagementResponse.noContent();
   }
 

@@ -179,7 +179,7 @@ final class StatHistory {
       StatGroup.Key oldest = kept.iterator().next();
       kept.remove(oldest);
       if (!oldest.vhost().isEmpty()) {
-        series.computeIfPresent(oldest, (unused, samples) -> lastTwo(samples));
+        series.computeIfPresent(oldest, (_, samples) -> lastTwo(samples));
       }
     }
   }

@@ -67,7 +67,7 @@ final class StatSampler implements AutoCloseable {
       completedFuture(cursors)
           .thenComposeAsync(survey::sample, BlockingTaskThreadPools.cpu())
           .thenAccept(tally -> history.record(atMs, tally.all(), survey::isQueue))
-          .whenComplete((unused, failure) -> {
+          .whenComplete((_, failure) -> {
             sampling.set(false);
             if (failure != null) {
               cursors.clear();

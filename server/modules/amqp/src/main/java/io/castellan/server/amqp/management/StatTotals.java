@@ -18,7 +18,7 @@ final class StatTotals {
   private final Map<StatGroup.Key, long[]> sums = new HashMap<>();
 
   void add(StatGroup.Key key, long... values) {
-    long[] sum = sums.computeIfAbsent(key, unused -> new long[values.length]);
+    long[] sum = sums.computeIfAbsent(key, _ -> new long[values.length]);
     Arrays.setAll(sum, i -> sum[i] + values[i]);
   }
 

@@ -228,29 +228,34 @@ final class RemoteLink extends ChannelInboundHandlerAdapter implements Link {
     try {
       int type = in.readByte();
       long id = in.readLong();
-      if (type == MESSAGE || type == REQUEST) {
-        String name = RecordCodec.readString(in);
-        PeerLinks.Served<?, ?> served = services.get(name);
-        if (served != null) {
-          handle(served, type == REQUEST, id, in);
-        } else if (type == REQUEST) {
-          write(
-              FAILURE, id, out -> RecordCodec.writeString(out, "the node does not serve " + name));
+      switch (type) {
+        case MESSAGE, REQUEST -> {
+          String name = RecordCodec.readString(in);
+          PeerLinks.Served<?, ?> served = services.get(name);
+          if (served != null) {
+            handle(served, type == REQUEST, id, in);
+          } else if (type == REQUEST) {
+            write(
+                FAILURE,
+                id,
+                out -> RecordCodec.writeString(out, "the node does not serve " + name));
+          }
         }
-      } else if (type == PING) {
-        level = (int) id;
-      } else if (type == RESPONSE || type == FAILURE) {
-        Call<?> call = calls.get(id);
-        if (call == null && !isOpen()) {
-          return; // Another thread has closed the link during this read, and failed the calls.
+        case PING -> level = (int) id;
+        case RESPONSE, FAILURE -> {
+          Call<?> call = calls.get(id);
+          if (call == null && !isOpen()) {
+            return; // Another thread has closed the link during this read, and failed the calls.
+          }
+          requireNonNull(call, "a response without a request");
+          if (type == RESPONSE) {
+            call.complete(in);
+          } else {
+            call.result.completeExceptionally(new IOException(RecordCodec.readString(in)));
+          }
+          calls.remove(id);
         }
-        requireNonNull(call, "a response without a request");
-        if (type == RESPONSE) {
-          call.complete(in);
-        } else {
-          call.result.completeExceptionally(new IOException(RecordCodec.readString(in)));
-        }
-        calls.remove(id);
+        default -> {}
       }
     } finally {
       in.release();

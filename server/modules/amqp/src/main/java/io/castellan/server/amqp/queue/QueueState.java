@@ -361,30 +361,29 @@ public final class QueueState {
    * @param number the operation's number, or 0 if the session repeats it for a new owner
    */
   public void apply(QueueSession client, long number, Op.OnQueue op, long nowMs) {
-    if (op instanceof Op.Settle settle) {
-      settle(client, settle.id(), settle.outcome());
-    } else if (op instanceof Op.Credit credit) {
-      change(client, credit.consumer(), consumer -> consumer.credit += credit.bytes());
-    } else if (op instanceof Op.RequirePermits requirePermits) {
-      change(
-          client,
-          requirePermits.consumer(),
-          consumer -> requirePermits(consumer, requirePermits.needsPermits(), 0, false));
-    } else if (op instanceof Op.Permit permit) {
-      change(
-          client,
-          permit.consumer(),
-          consumer -> requirePermits(consumer, consumer.needsPermits, permit.count(), true));
-      advance(nowMs);
-      client.send(new Event.PermitEnded(permit.consumer()));
-      change(
-          client,
-          permit.consumer(),
-          consumer -> requirePermits(consumer, consumer.needsPermits, 0, false));
-    } else if (op instanceof Op.Claim claim) {
-      claim(client, claim);
-    } else {
-      request(client, number, op, nowMs);
+    switch (op) {
+      case Op.Settle settle -> settle(client, settle.id(), settle.outcome());
+      case Op.Credit credit ->
+          change(client, credit.consumer(), consumer -> consumer.credit += credit.bytes());
+      case Op.RequirePermits requirePermits ->
+          change(
+              client,
+              requirePermits.consumer(),
+              consumer -> requirePermits(consumer, requirePermits.needsPermits(), 0, false));
+      case Op.Permit permit -> {
+        change(
+            client,
+            permit.consumer(),
+            consumer -> requirePermits(consumer, consumer.needsPermits, permit.count(), true));
+        advance(nowMs);
+        client.send(new Event.PermitEnded(permit.consumer()));
+        change(
+            client,
+            permit.consumer(),
+            consumer -> requirePermits(consumer, consumer.needsPermits, 0, false));
+      }
+      case Op.Claim claim -> claim(client, claim);
+      default -> request(client, number, op, nowMs);
     }
   }
 

@@ -100,7 +100,7 @@ public final class Relay implements QueueClient {
                           .thenAccept(found -> all.addAll(found.ids())))
                   .toArray(CompletableFuture<?>[]::new))
           .orTimeout(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-          .handle((unused, failure) -> Set.copyOf(all));
+          .handle((_, failure) -> Set.copyOf(all));
     }
   }
 
@@ -226,8 +226,7 @@ public final class Relay implements QueueClient {
                     .toList())
         .thenCompose(bodies ->
             CompletableFuture.allOf(bodies.toArray(CompletableFuture<?>[]::new))
-                .thenApply(
-                    unused -> bodies.stream().flatMap(body -> body.join().stream()).toList()));
+                .thenApply(_ -> bodies.stream().flatMap(body -> body.join().stream()).toList()));
   }
 
   /**

@@ -146,7 +146,7 @@ final class BlockCommitter {
         reading = true;
         bodies
             .read(missing, batch.endOffset)
-            .whenCompleteAsync((unused, failure) -> onRead(failure), lane);
+            .whenCompleteAsync((_, failure) -> onRead(failure), lane);
       }
     }
   }

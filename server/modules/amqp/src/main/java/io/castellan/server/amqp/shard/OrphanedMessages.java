@@ -176,7 +176,7 @@ final class OrphanedMessages {
       syncing = true;
       host.syncDefinitions()
           .whenCompleteAsync(
-              (unused, failure) -> onSynced(failure == null ? unexplained : List.of()), lane);
+              (_, failure) -> onSynced(failure == null ? unexplained : List.of()), lane);
     }
   }
 
@@ -224,7 +224,7 @@ final class OrphanedMessages {
   private void retire(QueueDeletion deletion) {
     host.retire(deletion)
         .whenCompleteAsync(
-            (unused, failure) -> {
+            (_, failure) -> {
               retiring.remove(deletion);
               checkedVersion = Definitions.UNKNOWN;
             },

@@ -65,14 +65,14 @@ final class ShardSnapshotter {
   /** Calls back on the lane with the snapshot's store, or with an empty one if it is unusable. */
   void load(long startOffset, StateBudget.Account account, Consumer<ShardStore> then) {
     CompletableFuture<@Nullable ShardStore> read =
-        lastUse.thenApplyAsync(unused -> trusted ? read(startOffset, account) : null, reader);
+        lastUse.thenApplyAsync(_ -> trusted ? read(startOffset, account) : null, reader);
     Runnable onRead =
         () -> {
           ShardStore store = read.join(); // A lack of heap stops the lane, as it does in a replay.
           saved = store == null ? null : new Saved(store);
           then.accept(store == null ? new ShardStore(startOffset, account) : store);
         };
-    lastUse = read.thenApply(store -> true).whenComplete((unused, failure) -> lane.execute(onRead));
+    lastUse = read.thenApply(store -> true).whenComplete((_, failure) -> lane.execute(onRead));
   }
 
   private @Nullable ShardStore read(long startOffset, StateBudget.Account account) {
@@ -138,7 +138,7 @@ final class ShardSnapshotter {
       saved = taken;
       lastUse =
           lastUse
-              .thenApplyAsync(unused -> write(taken, snapshot), file.writer())
+              .thenApplyAsync(_ -> write(taken, snapshot), file.writer())
               .exceptionally(this::onWriteFailure);
     });
   }
@@ -176,7 +176,7 @@ final class ShardSnapshotter {
 
   /** Deletes a snapshot that disagrees with the log. In case that fails, it is not loaded again. */
   void distrust() {
-    lastUse = lastUse.whenComplete((unused, failure) -> trusted = false);
+    lastUse = lastUse.whenComplete((_, failure) -> trusted = false);
     if (saved != null) {
       delete();
     }
@@ -184,7 +184,7 @@ final class ShardSnapshotter {
 
   private void delete() {
     saved = null;
-    lastUse = lastUse.whenCompleteAsync((unused, failure) -> deleteFile(), file.writer());
+    lastUse = lastUse.whenCompleteAsync((_, failure) -> deleteFile(), file.writer());
   }
 
   private void deleteFile() {
@@ -197,6 +197,6 @@ final class ShardSnapshotter {
 
   /** Completes, on any thread, once the file is no longer in use. */
   CompletableFuture<Void> whenIdle() {
-    return lastUse.handle((unused, failure) -> null);
+    return lastUse.handle((_, failure) -> null);
   }
 }

@@ -253,7 +253,7 @@ public final class Shards implements AutoCloseable {
               shard.withLeader(leader -> all.putAll(leader.stats()));
               return completedFuture(null);
             })
-        .thenApply(unused -> all);
+        .thenApply(_ -> all);
   }
 
   /**
@@ -267,7 +267,7 @@ public final class Shards implements AutoCloseable {
               shard.withLeader(leader -> all.add(leader.report(sinceMs)));
               return completedFuture(null);
             })
-        .thenApply(unused -> all);
+        .thenApply(_ -> all);
   }
 
   /** Returns the ids of the single active consumers of the queues that this node owns. */
@@ -278,7 +278,7 @@ public final class Shards implements AutoCloseable {
               shard.withLeader(leader -> all.addAll(leader.activeConsumers()));
               return completedFuture(null);
             })
-        .thenApply(unused -> List.copyOf(all));
+        .thenApply(_ -> List.copyOf(all));
   }
 
   private CompletableFuture<Void> onAll(Function<Shard, CompletableFuture<Void>> action) {

@@ -83,7 +83,7 @@ public final class Shovels implements AutoCloseable {
     MemoryPool memory = new MemoryPool(broker.memory().maxPublishBytes() * 3 / 2);
     connector = new ShovelConnector(broker, connections, transport, memory, settings.tlsOptions());
     claims = new ShovelClaims(broker);
-    broker.peers().serve(STATUS, (link, unused) -> completedFuture(report()));
+    broker.peers().serve(STATUS, (link, _) -> completedFuture(report()));
     broker.peers().serve(RESTART, (link, key) -> completedFuture(stop(key)));
     broker.catalog().listen(this::onChange);
     executor.scheduleWithFixedDelay(this::update, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);

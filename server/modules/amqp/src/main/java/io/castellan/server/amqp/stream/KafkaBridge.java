@@ -1,5 +1,6 @@
 package io.castellan.server.amqp.stream;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.server.amqp.broker.AmqpBroker;
@@ -223,7 +224,7 @@ public final class KafkaBridge implements TopicBridge {
       }
       for (long id : List.copyOf(feeds.keySet())) {
         if (!wanted.contains(id)) {
-          feeds.remove(id).close();
+          requireNonNull(feeds.remove(id)).close();
         }
       }
       feeds.values().forEach(TopicFeed::tick);

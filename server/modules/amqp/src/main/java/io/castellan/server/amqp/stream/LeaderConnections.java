@@ -93,7 +93,7 @@ final class LeaderConnections implements AutoCloseable {
             IntStream.range(0, partitions)
                 .mapToObj(i -> offset(topic, i, timestamp).thenAccept(found -> offsets[i] = found))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenApply(unused -> offsets);
+        .thenApply(_ -> offsets);
   }
 
   /**
@@ -155,7 +155,7 @@ final class LeaderConnections implements AutoCloseable {
             requireNonNull(asked.remove(lookup)).complete(found);
           }
         })
-        .whenComplete((unused, failure) -> asked.values().forEach(rest -> rest.cancel(false)));
+        .whenComplete((_, failure) -> asked.values().forEach(rest -> rest.cancel(false)));
   }
 
   long nowMs() {

@@ -138,7 +138,7 @@ final class TopicKeeper {
       inFlight.add(id);
       send.get()
           .whenCompleteAsync(
-              (unused, failure) -> {
+              (_, failure) -> {
                 inFlight.remove(id);
                 if (failure != null) {
                   log.warn(

@@ -125,7 +125,7 @@ final class TopicLinks {
                   .submit(new Change.DeleteQueue(queue.id(), true))
                   .thenCompose(deleted -> refusal);
         })
-        .whenCompleteAsync((unused, failure) -> {}, worker.loop());
+        .whenCompleteAsync((_, failure) -> {}, worker.loop());
   }
 
   /**
@@ -151,7 +151,7 @@ final class TopicLinks {
     }
 
     CompletableFuture<Void> run() {
-      return completedFuture(0).thenCompose(unused -> step());
+      return completedFuture(0).thenCompose(_ -> step());
     }
 
     private CompletableFuture<Void> step() {
@@ -159,7 +159,7 @@ final class TopicLinks {
           && topic.equals(queue.name())
           && definitions.topicLink(queue.id()) == null) {
         if (awaitsRival()) {
-          return pause().thenCompose(unused -> step());
+          return pause().thenCompose(_ -> step());
         } else if (rights.isTaken(queue, topic)) {
           topic = StreamTopicNames.escaped(queue.vhost(), queue.name());
         }
@@ -202,18 +202,18 @@ final class TopicLinks {
               .allMatch(member -> cluster.liveBrokers().contains(member.brokerId()))) {
         topic = StreamTopicNames.numbered(queue);
       }
-      return pause().thenCompose(unused -> step());
+      return pause().thenCompose(_ -> step());
     }
 
     /** Records the topic's id, so that a later topic with its name is never taken for it. */
     private CompletableFuture<Void> claim() {
       if (!exists(topic)) {
-        return pause().thenCompose(unused -> claim());
+        return pause().thenCompose(_ -> claim());
       }
       TopicLink own = link(true);
       return submit(new Change.Create(own))
           .thenComposeAsync(
-              unused -> {
+              _ -> {
                 // Of two declarations that chose different topics, the first link wins.
                 TopicLink first = definitions.topicLink(queue.id());
                 if (first == null || !first.topic().equals(topic)) {

@@ -305,7 +305,7 @@ final class TopicReader implements AutoCloseable {
     EventLoop loop = leaders.worker.loop();
     lease
         .granted()
-        .thenComposeAsync(unused -> leased.send(leader, call(partitions, 0)), loop)
+        .thenComposeAsync(_ -> leased.send(leader, call(partitions, 0)), loop)
         .whenComplete((result, failure) -> {
           try {
             stuck = isTooLarge(failure);
@@ -397,7 +397,7 @@ final class TopicReader implements AutoCloseable {
             leaders.offset(topic, partition, TopicCalls.LATEST),
             (start, end) ->
                 positions[partition] = Math.max(start, Math.min(end, positions[partition])))
-        .whenComplete((unused, failure) -> resumeAfter(failure == null ? 0 : IDLE_MS, partition));
+        .whenComplete((_, failure) -> resumeAfter(failure == null ? 0 : IDLE_MS, partition));
   }
 
   private void stall(int partition, @Nullable Object reason) {

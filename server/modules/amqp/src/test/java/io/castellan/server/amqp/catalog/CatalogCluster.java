@@ -233,7 +233,7 @@ final class CatalogCluster implements AutoCloseable {
     }
 
     private void join() {
-      var unused =
+      var _ =
           catalog
               .submit(new Change.Join(self, List.of()))
               .whenComplete((changed, failure) -> {
@@ -277,7 +277,7 @@ final class CatalogCluster implements AutoCloseable {
     void tick() {
       if (!paused) {
         known = placement;
-        var unused = members.announce(self, true, warm, stalled, false, false);
+        var _ = members.announce(self, true, warm, stalled, false, false);
         lane.execute(catalog::refresh);
       }
     }

@@ -82,7 +82,7 @@ class CatalogSimulationTest {
   }
 
   private static void runSensors(CatalogCluster cluster, Random random, boolean crashes) {
-    var unused = cluster.nodes.get(0).catalog.submit(new Change.Create(Vhost.named(Sensor.VHOST)));
+    var _ = cluster.nodes.get(0).catalog.submit(new Change.Create(Vhost.named(Sensor.VHOST)));
     cluster.pass(1);
     List<Sensor> sensors = IntStream.range(0, 4).mapToObj(i -> new Sensor(cluster, i)).toList();
     for (int round = 0; round < 8; round++) {

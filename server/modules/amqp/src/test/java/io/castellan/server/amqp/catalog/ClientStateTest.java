@@ -272,7 +272,7 @@ class ClientStateTest {
     cluster.restart(2, FormatLevel.CURRENT);
     for (int second = 1; second <= 15; second++) {
       node(2).receiveLimit = second * 60_000L;
-      var unused = submit(1, connect(second, 0, 0));
+      var _ = submit(1, connect(second, 0, 0));
       cluster.pass(1);
       assertEquals(second >= 14 ? 40 : 0, retainedOn(2).size());
     }

@@ -275,19 +275,24 @@ class ShardSnapshotTest {
       long queue = message.queue();
       long id = message.entry().id();
       int choice = random.nextInt(6);
-      if (choice == 0) {
-        store.delivered(queue, id);
-        writer.delivered(queue, id);
-      } else if (choice == 1) {
-        store.returned(queue, id, message.entry().returns() + 1);
-        writer.returned(queue, id, message.entry().returns() + 1);
-      } else if (choice == 2) {
-        DeathReason death = Block.DEATHS.get(random.nextInt(Block.DEATHS.size()));
-        store.died(queue, id, death);
-        writer.died(queue, id, death);
-      } else {
-        store.removed(queue, id);
-        writer.removed(queue, id);
+      switch (choice) {
+        case 0 -> {
+          store.delivered(queue, id);
+          writer.delivered(queue, id);
+        }
+        case 1 -> {
+          store.returned(queue, id, message.entry().returns() + 1);
+          writer.returned(queue, id, message.entry().returns() + 1);
+        }
+        case 2 -> {
+          DeathReason death = Block.DEATHS.get(random.nextInt(Block.DEATHS.size()));
+          store.died(queue, id, death);
+          writer.died(queue, id, death);
+        }
+        default -> {
+          store.removed(queue, id);
+          writer.removed(queue, id);
+        }
       }
     }
 

@@ -201,7 +201,7 @@ public final class StrimziMechanism implements SaslServerMechanism {
         submit(step);
       } else {
         Runnable task = untilDone(() -> submit(step));
-        var unused = keys.whenComplete((fetched, failure) -> task.run());
+        var _ = keys.whenComplete((fetched, failure) -> task.run());
       }
     }
 
@@ -211,7 +211,7 @@ public final class StrimziMechanism implements SaslServerMechanism {
      */
     private Runnable untilDone(Runnable work) {
       AtomicReference<Runnable> pending = new AtomicReference<>(work);
-      var unused = outcome.whenComplete((token, failure) -> pending.set(() -> {}));
+      var _ = outcome.whenComplete((token, failure) -> pending.set(() -> {}));
       return () -> Objects.requireNonNull(pending.get()).run();
     }
 

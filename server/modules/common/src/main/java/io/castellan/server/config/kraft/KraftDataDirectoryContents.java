@@ -64,7 +64,7 @@ public record KraftDataDirectoryContents(
     KraftDataDirectoryContents directories =
         new KraftDataDirectoryContents(node.metadataDir(), Collections.unmodifiableMap(contents));
     contents.forEach((directory, meta) -> directories.checkOwner(directory, meta, node.nodeId()));
-    var unused = directories.directoryIds();
+    var _ = directories.directoryIds();
     return directories;
   }
 

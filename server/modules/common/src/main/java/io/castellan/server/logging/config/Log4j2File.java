@@ -214,7 +214,7 @@ final class Log4j2File implements LoggingFile {
         .setInstant(time)
         .setNanoTime(config.getNanoClock().nanoTime())
         .setThreadName(event.getThreadName())
-        .setThreadId(Thread.currentThread().getId())
+        .setThreadId(Thread.currentThread().threadId())
         .setThreadPriority(Thread.currentThread().getPriority())
         .setContextData(mdc)
         .setIncludeLocation(logger.isIncludeLocation())

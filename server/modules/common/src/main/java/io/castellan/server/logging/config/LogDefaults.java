@@ -27,7 +27,7 @@ final class LogDefaults {
   /** Returns whether a class, or one that its methods need, is not on the class path. */
   static boolean isMissing(String className) {
     try {
-      var unused =
+      var _ =
           Class.forName(className, false, LogDefaults.class.getClassLoader()).getDeclaredMethods();
       return false;
     } catch (ClassNotFoundException | LinkageError e) {

@@ -134,7 +134,7 @@ public final class JmxExporter implements AutoCloseable {
 
   private void refresh(long startMs) {
     refreshAtMs = Long.MAX_VALUE;
-    var unused =
+    var _ =
         registry
             .refresh()
             .whenComplete((done, failure) -> {

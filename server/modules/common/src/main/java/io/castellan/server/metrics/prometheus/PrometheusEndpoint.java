@@ -63,7 +63,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
   }
 
   private void scrape(HttpCall request) {
-    var unused =
+    var _ =
         response()
             .whenComplete((body, failure) -> {
               if (failure == null) {
@@ -92,13 +92,13 @@ public final class PrometheusEndpoint implements AutoCloseable {
                 BlockingTaskThreadPools.cpu())
             .orTimeout(IDLE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     pendingResponse = response;
-    var unused = response.whenComplete((body, failure) -> release(response));
+    var _ = response.whenComplete((body, failure) -> release(response));
     return response;
   }
 
   /** Lets the body be garbage collected between scrapes. */
   private synchronized void release(CompletableFuture<PrometheusScrapeBody> response) {
-    if (pendingResponse == response) {
+    if (response.equals(pendingResponse)) {
       pendingResponse = null;
     }
   }

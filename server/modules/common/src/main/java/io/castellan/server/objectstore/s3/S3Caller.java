@@ -97,7 +97,7 @@ final class S3Caller implements AutoCloseable {
     }
     log.debug("Retrying a request to {} delayMs={}: {}", config, delayMs, failure.getMessage());
     try {
-      var unused = closed.await(delayMs, MILLISECONDS);
+      var _ = closed.await(delayMs, MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw S3Failure.permanent("interrupted");

@@ -25,7 +25,7 @@ public record TopicConfigs(List<ConfigResource.ConfigEntry> configs) {
   record Change(String topic, String key, @Nullable String value) {
     Change {
       // A wrong unit is reported before the user is asked to confirm.
-      var unused = ConfigUnits.toPlain(key, Objects.requireNonNullElse(value, ""));
+      var _ = ConfigUnits.toPlain(key, Objects.requireNonNullElse(value, ""));
     }
 
     String valueOrEmpty() {

@@ -228,12 +228,12 @@ final class BrokerCoordinators implements AutoCloseable {
         type.attribute(
             "partition-load-time-max",
             "Longest time to load a coordinator partition, in milliseconds"),
-        unused -> (double) coordinator.loadTimes().max());
+        _ -> (double) coordinator.loadTimes().max());
     set.gauge(
         type.attribute(
             "partition-load-time-avg",
             "Mean time to load a coordinator partition, in milliseconds"),
-        unused -> coordinator.loadTimes().mean());
+        _ -> coordinator.loadTimes().mean());
   }
 
   /** Returns the number of unreadable records that the coordinators have skipped since startup. */

@@ -123,8 +123,7 @@ final class BrokerListenerReconfigurer implements ListenerConfigValidator {
             METADATA_WAIT_MS,
             image -> listeners.accept(),
             listeners::accept);
-    ScheduledTaskHandle unused =
-        lane.schedule(CLOSE_DELAY_MS, () -> listeners.closeRemoved(removed));
+    ScheduledTaskHandle _ = lane.schedule(CLOSE_DELAY_MS, () -> listeners.closeRemoved(removed));
     for (BrokerEndpoint endpoint : listeners.advertised()) {
       advertisedChecker.onAdvertised(endpoint.listener(), endpoint.host(), endpoint.port());
     }

@@ -74,6 +74,7 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
     return telemetry;
   }
 
+  @SuppressWarnings("ReferenceEquality") // An image shares what has not changed.
   void onImage(ClusterImage before, ClusterImage after) {
     if (telemetry != null && before.entityConfigs() != after.entityConfigs()) {
       telemetry.update(after.entityConfigs());
@@ -93,7 +94,7 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
    * reported until {@link #addComponents} is called.
    */
   void start(NettyTransport transport) throws IOException {
-    registry.declareLazily(unused -> declareProcessMetrics());
+    registry.declareLazily(_ -> declareProcessMetrics());
     if (endpointAddress != null) {
       PrometheusEndpoint endpoint =
           runtime.add(new PrometheusEndpoint(transport, endpointAddress, this, true));
@@ -117,7 +118,7 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
       BrokerCoordinators coordinators) {
     coordinators.hangingTransactions().start();
     long startedMs = runtime.clock().wallClockMs();
-    registry.declareLazily(unused -> {
+    registry.declareLazily(_ -> {
       MetadataCache cache = lifecycle.metadataCache();
       NodeMetrics.declareIdentity(
           registry,

@@ -45,6 +45,7 @@ public final class ClientQuotaLoader {
    *
    * @param hostResolver notified when the IP quotas change
    */
+  @SuppressWarnings("ReferenceEquality") // An image shares what has not changed.
   static void onImage(
       ClientQuotaManager quotas,
       ClusterImage before,

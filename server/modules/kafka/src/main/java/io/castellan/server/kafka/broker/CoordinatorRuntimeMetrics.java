@@ -45,30 +45,28 @@ final class CoordinatorRuntimeMetrics {
 
     mbean.gauge(
         type.attribute("event-queue-size", "Tasks that wait for the coordinators' threads"),
-        unused -> tasks.depth());
+        _ -> tasks.depth());
     mbean.histogram(
         type.attribute("event-queue-time-ms", "Time that a task waits for them"),
-        unused -> tasks.queueMicros());
+        _ -> tasks.queueMicros());
     mbean.histogram(
         type.attribute("event-processing-time-ms", "Time that a task runs"),
-        unused -> tasks.runMicros());
+        _ -> tasks.runMicros());
     mbean.gauge(
         type.attribute("thread-idle-ratio-avg", "Recent idle share of those threads, from 0 to 1"),
-        unused -> tasks.idleRatio());
+        _ -> tasks.idleRatio());
 
     AppendTimes times = new AppendTimes();
     RecentRate appends = new RecentRate(() -> times.committed.read().count(), clock);
     registry.onFirstRefresh(() -> runtime.timeAppends(times));
     String append = "Time from an append to `" + topic + "` until it is ";
     mbean.histogram(
-        type.attribute("event-purgatory-time-ms", append + "replicated"),
-        unused -> times.committed);
+        type.attribute("event-purgatory-time-ms", append + "replicated"), _ -> times.committed);
     mbean.histogram(
-        type.attribute("batch-flush-time-ms", append + "in the local log"),
-        unused -> times.written);
+        type.attribute("batch-flush-time-ms", append + "in the local log"), _ -> times.written);
     mbean.gauge(
         type.attribute("batch-flush-rate", "Recent rate of those appends, per second"),
-        unused -> appends.perSecond());
+        _ -> appends.perSecond());
     return times;
   }
 }

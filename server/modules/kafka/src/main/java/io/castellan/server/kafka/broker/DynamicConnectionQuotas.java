@@ -57,7 +57,7 @@ public final class DynamicConnectionQuotas {
   private synchronized void scheduleRetry() {
     if (!retryPending && overrideResolver.hasUnresolved() && !timer.isShutdown()) {
       retryPending = true;
-      Future<?> unused =
+      Future<?> _ =
           timer.schedule(
               () -> dnsExecutor.execute(this::retry),
               ConnectionQuotaDnsResolver.RETRY_INTERVAL_MS,

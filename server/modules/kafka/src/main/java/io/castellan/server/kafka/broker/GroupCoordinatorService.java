@@ -219,6 +219,7 @@ final class GroupCoordinatorService {
   }
 
   /** Deletes the committed offsets of topics that were deleted or re-created. */
+  @SuppressWarnings("ReferenceEquality") // An image shares what has not changed.
   void onImage(ClusterImage before, ClusterImage after) {
     if (before.topics() == after.topics()) {
       return;

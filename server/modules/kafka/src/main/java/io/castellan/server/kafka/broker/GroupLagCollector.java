@@ -186,7 +186,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
             }
           });
     }
-    var unused = timer.schedule(complete, TIMEOUT_MS, TimeUnit.MILLISECONDS);
+    var _ = timer.schedule(complete, TIMEOUT_MS, TimeUnit.MILLISECONDS);
   }
 
   private void fetchLogRanges(
@@ -203,7 +203,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
     CompletableFuture<Map<TopicPartition, Long>> ends = new CompletableFuture<>();
     logOffsets.findStarts(partitions, starts::complete);
     logOffsets.find(partitions, ends::complete);
-    var unused =
+    var _ =
         starts.thenAcceptBothAsync(
             ends,
             (start, end) ->

@@ -224,7 +224,7 @@ final class GroupProtocolCheck implements AutoCloseable {
     if (isCurrentEpoch(broker) && unreachable.add(broker.id())) {
       logBlockingBrokers(cluster.get());
     }
-    var unused = lane.schedule(RETRY_MS, () -> probe(broker));
+    var _ = lane.schedule(RETRY_MS, () -> probe(broker));
   }
 
   private boolean isCurrentEpoch(BrokerImage broker) {

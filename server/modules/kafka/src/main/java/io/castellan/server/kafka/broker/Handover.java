@@ -197,7 +197,7 @@ final class Handover {
       List<Integer> brokers, IntFunction<KafkaCall<?, T>> call, BiConsumer<Integer, T> onResponse) {
     for (int id : brokers) {
       KafkaSender client = clients.apply(id);
-      var unused =
+      var _ =
           client
               .send(call.apply(id))
               .thenAcceptAsync(result -> onResponse.accept(id, result), lane);

@@ -225,7 +225,7 @@ public final class KafkaBroker implements AutoCloseable {
     long startedMs = runtime.clock().monotonicMs();
     // Parse the request limits first, so that an invalid limit fails startup immediately and not
     // later, while a component is starting or a request is being handled.
-    KafkaResourceLimits unused = KafkaResourceLimits.get();
+    var _ = KafkaResourceLimits.get();
     monitoring = new BrokerMetricsPublisher(config, runtime);
     LogDirectories directories =
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), runtime::isWritingLogs);

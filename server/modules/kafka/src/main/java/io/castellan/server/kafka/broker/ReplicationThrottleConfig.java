@@ -82,6 +82,7 @@ final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // An image shares what has not changed.
   public boolean appliesTo(TopicPartition partition) {
     Map<String, Map<String, String>> configs = image.get().topicConfigs();
     ParsedConfigs current = parsed;

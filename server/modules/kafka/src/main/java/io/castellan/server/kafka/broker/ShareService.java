@@ -193,13 +193,13 @@ final class ShareService implements AutoCloseable {
     mbean.counter(
         COORDINATOR.attribute("write-total", "Writes of share state"),
         "",
-        unused -> times.committed.read().count());
+        _ -> times.committed.read().count());
     mbean.gauge(
         COORDINATOR.attribute("write-latency-avg", "Their recent mean time, in milliseconds"),
-        unused -> times.committed.read().recentMean() / 1000);
+        _ -> times.committed.read().recentMean() / 1000);
     mbean.gauge(
         COORDINATOR.attribute("write-latency-max", "Their recent longest time, in milliseconds"),
-        unused -> times.committed.read().percentile(1) / 1000.0);
+        _ -> times.committed.read().percentile(1) / 1000.0);
     registry
         .forEach(
             () ->

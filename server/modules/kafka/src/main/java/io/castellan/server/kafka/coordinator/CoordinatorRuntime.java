@@ -478,6 +478,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    *
    * @param recurs whether the loaded shard would run the same task again by itself
    */
+  @SuppressWarnings("ReferenceEquality") // A reload replaces the shard.
   private boolean tryRun(PartitionContext context, S shard, Task<S> task, boolean recurs) {
     CoordinatorResult out = new CoordinatorResult();
     try {
@@ -498,6 +499,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     return true;
   }
 
+  @SuppressWarnings("ReferenceEquality") // A reload replaces the shard.
   private void applyEffects(PartitionContext context, S shard, CoordinatorResult out) {
     List<Runnable> responses = out.responses();
     if (responses.size() > MAX_INLINE_RESPONSES && context.lane.isRunningInline()) {

@@ -82,7 +82,7 @@ public record BootstrapRecords(List<MetadataRecord> records) {
             value -> records.add(VersionedRecord.decode(Unpooled.wrappedBuffer(value)).record()));
         if (!records.isEmpty()) {
           BootstrapRecords bootstrap = new BootstrapRecords(List.copyOf(records));
-          var unused = List.of(bootstrap.metadataVersion(), bootstrap.scramUsers());
+          var _ = List.of(bootstrap.metadataVersion(), bootstrap.scramUsers());
           return bootstrap;
         }
       } catch (DecodeException | IllegalStateException e) {

@@ -65,7 +65,7 @@ final class GroupRecordReplayer {
     String groupId = readString(in);
     if (kind != GroupKind.CLASSIC) {
       Map<String, ModernGroup<?, ?>> ofKind =
-          modernGroups.computeIfAbsent(kind, unused -> new HashMap<>());
+          modernGroups.computeIfAbsent(kind, _ -> new HashMap<>());
       ModernGroup<?, ?> group = ofKind.computeIfAbsent(groupId, id -> groups.create(id, kind));
       long before = bytes(group);
       group.load(version, in.isReadable() ? readString(in) : "", valueBuffer);

@@ -91,7 +91,7 @@ public final class JoinMetadataLimiter {
       }
       largeGroups.removeIf(groupId -> bytesOf(groupId) <= LARGE_BYTES);
       long totalBytes = largeGroups.stream().mapToLong(this::bytesOf).sum();
-      long unused = addAndGet.applyAsLong(totalBytes - bytes);
+      var _ = addAndGet.applyAsLong(totalBytes - bytes);
       bytes = totalBytes;
     }
 

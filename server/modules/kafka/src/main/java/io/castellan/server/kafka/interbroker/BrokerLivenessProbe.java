@@ -100,7 +100,7 @@ public final class BrokerLivenessProbe {
         && !stopped) {
       listener.onRefused();
     }
-    var unused =
+    var _ =
         lane.schedule(
             failing ? SLOW_RETRY_MS : RETRY_MS,
             () -> {

@@ -44,7 +44,7 @@ public final class PeerNetwork implements EarlyFailover.Network {
 
   @Override
   public void schedule(long delayMs, Runnable task) {
-    var unused = lane.schedule(delayMs, task);
+    var _ = lane.schedule(delayMs, task);
   }
 
   @Override
@@ -56,7 +56,7 @@ public final class PeerNetwork implements EarlyFailover.Network {
     BrokerEndpoint preferred =
         broker.endpoint(config.listeners().control(), config.listeners().interBroker());
     BrokerEndpoint endpoint = preferred == null ? broker.endpoints().get(0) : preferred;
-    var unused =
+    var _ =
         ports
             .connect(endpoint.host(), endpoint.port())
             .thenApply(PeerNetwork::outcome)

@@ -195,7 +195,7 @@ final class ControllerListenerConfig implements ConfigStore.NodeCheck, AutoClose
               apply(entries, validates);
             }
           };
-      var unused = timer.schedule(() -> worker.execute(retry), RETRY_SECONDS, TimeUnit.SECONDS);
+      var _ = timer.schedule(() -> worker.execute(retry), RETRY_SECONDS, TimeUnit.SECONDS);
     }
   }
 

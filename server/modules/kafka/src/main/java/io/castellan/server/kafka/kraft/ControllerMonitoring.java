@@ -38,7 +38,7 @@ public final class ControllerMonitoring implements ServerMetricsReader, AutoClos
     ControllerMonitoring monitoring = new ControllerMonitoring();
     MetricRegistry registry = monitoring.registry;
     long startedMs = Clock.SYSTEM.wallClockMs();
-    registry.declareLazily(unused -> {
+    registry.declareLazily(_ -> {
       node.declareMetrics(registry);
       node.declareOwnMetrics(registry, startedMs);
       requireNonNull(node.controllers().local()).declareMetrics(registry);
@@ -75,7 +75,7 @@ public final class ControllerMonitoring implements ServerMetricsReader, AutoClos
   public CompletableFuture<MetricsSnapshot> read() {
     Executor worker = BlockingTaskThreadPools.cpu();
     return CompletableFuture.supplyAsync(registry::refresh, worker)
-        .thenApplyAsync(unused -> registry.read(), worker);
+        .thenApplyAsync(_ -> registry.read(), worker);
   }
 
   @Override

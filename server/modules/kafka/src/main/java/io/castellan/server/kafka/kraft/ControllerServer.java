@@ -117,6 +117,7 @@ final class ControllerServer implements AutoCloseable {
   }
 
   /** Fills the table. Admin requests have the handlers that a broker has in ZooKeeper mode. */
+  @SuppressWarnings("ReferenceEquality") // An image shares what has not changed.
   void serve(
       RaftClient raft, Supplier<FinalizedFeatures> features, BrokerProbes probes, Lane lane) {
     raft.serve(registry);
@@ -136,7 +137,7 @@ final class ControllerServer implements AutoCloseable {
         null);
     DelegationTokenManager tokens =
         new DelegationTokenManager(DelegationTokenSettings.of(config.settings()), lane.clock());
-    var unused = tokens.start(cache, controller.tokens(), lane);
+    var _ = tokens.start(cache, controller.tokens(), lane);
     admin.serveSecurity(
         controller.configs(), controller.acls(), tokens.operations(cache, controller.tokens()));
     registry.register(AlterPartition.Request.class, new AlterPartitionHandler(cache, controller));

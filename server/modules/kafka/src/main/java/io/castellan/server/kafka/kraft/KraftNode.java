@@ -203,7 +203,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
     resources.add(this::leaveQuorum);
     if (settings.isBroker()) {
       raft.whenDiskFull(reserve::releaseStep);
-      var unused = loader.caughtUp().thenRunAsync(() -> reserve.keepFilled(lane), lane);
+      var _ = loader.caughtUp().thenRunAsync(() -> reserve.keepFilled(lane), lane);
     }
     raft.start(loader);
     lane.execute(() -> lane.schedule(WAIT_WARNING_MS, this::warnWhileWaiting));
@@ -227,7 +227,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
 
   /** Reads the node's metadata files as a start does, and fails as it would. Writes nothing. */
   public static void check(KraftSettings settings) {
-    var unused = bootstrap(settings, MetadataLoader.check(settings).image());
+    var _ = bootstrap(settings, MetadataLoader.check(settings).image());
   }
 
   private static List<MetadataRecord> bootstrap(KraftSettings settings, MetadataImage local) {

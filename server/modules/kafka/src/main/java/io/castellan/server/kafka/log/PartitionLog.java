@@ -226,6 +226,7 @@ public final class PartitionLog {
   }
 
   /** Sets the log's part in tiered storage, or null if it has none. */
+  @SuppressWarnings("ReferenceEquality") // Each instance is a view of its own.
   public void setRemote(@Nullable RemoteLog newRemote) {
     if (newRemote != remote) {
       commitIfStaged();

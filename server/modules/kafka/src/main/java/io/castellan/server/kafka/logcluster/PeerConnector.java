@@ -76,7 +76,7 @@ final class PeerConnector extends ChannelInboundHandlerAdapter {
                 () -> fail(channel, "no response for " + timeoutMs + " ms"),
                 timeoutMs,
                 TimeUnit.MILLISECONDS);
-    var unused = result.whenComplete((connected, failure) -> timer.cancel(false));
+    var _ = result.whenComplete((connected, failure) -> timer.cancel(false));
   }
 
   @Override

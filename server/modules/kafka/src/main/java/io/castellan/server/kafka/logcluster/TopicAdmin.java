@@ -177,7 +177,7 @@ final class TopicAdmin {
       String action, String topic, KafkaCall<?, AdminResult<Map<PartitionId, AdminError>>> call) {
     CompletableFuture<Void> result = new CompletableFuture<>();
     KafkaSender controller = clients.apply(metadata.image().controllerId());
-    var unused =
+    var _ =
         controller
             .send(call.map(TopicAdmin::firstError))
             .whenComplete((error, failure) -> {

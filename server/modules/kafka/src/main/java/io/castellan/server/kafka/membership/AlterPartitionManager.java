@@ -253,7 +253,7 @@ public final class AlterPartitionManager implements IsrChangeSubmitter {
       send();
       return;
     }
-    ScheduledTaskHandle unused =
+    ScheduledTaskHandle _ =
         lane.schedule(
             RETRY_MS,
             () -> {

@@ -77,6 +77,7 @@ public final class ShardedImmutableMap<K, V> extends AbstractMap<K, V> {
    * Passes to the action each value that a later version of this map has removed or replaced. The
    * shards that both versions share are skipped.
    */
+  @SuppressWarnings("ReferenceEquality") // Maps share what has not changed.
   void forEachValueReplacedIn(ShardedImmutableMap<K, V> later, Consumer<V> action) {
     for (int index = 0; index < SHARDS; index++) {
       Map<K, V> laterShard = later.shards.get(index);
@@ -93,6 +94,7 @@ public final class ShardedImmutableMap<K, V> extends AbstractMap<K, V> {
   /**
    * Passes to the action each key that differs in an earlier version, with its value here or null.
    */
+  @SuppressWarnings("ReferenceEquality") // Maps share what has not changed.
   void forEachChangeSince(ShardedImmutableMap<K, V> earlier, BiConsumer<K, @Nullable V> action) {
     for (int index = 0; earlier.shards != shards && index < SHARDS; index++) {
       Map<K, V> before = earlier.shards.get(index);

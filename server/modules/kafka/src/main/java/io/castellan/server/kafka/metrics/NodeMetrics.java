@@ -37,11 +37,10 @@ public final class NodeMetrics {
     MBeanNamePrefix type = new MBeanNamePrefix("kafka.server", "app-info");
     String text = CastellanVersion.TEXT;
     String last = text.substring(text.lastIndexOf('-') + 1);
-    mbean.gauge(
-        type.attribute(version, "Castellan's version and commit").jmxOnly(), unused -> text);
+    mbean.gauge(type.attribute(version, "Castellan's version and commit").jmxOnly(), _ -> text);
     mbean.gauge(
         type.attribute(commit, "The commit, or `unknown`").jmxOnly(),
-        unused -> last.matches("\\p{XDigit}{7,}") ? last : "unknown");
+        _ -> last.matches("\\p{XDigit}{7,}") ? last : "unknown");
     mbean.gauge(
         type.attribute(startTime, "When the node started serving, in epoch milliseconds"),
         startedMs -> startedMs);

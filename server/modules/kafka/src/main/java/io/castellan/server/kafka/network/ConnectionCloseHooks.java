@@ -77,6 +77,7 @@ public final class ConnectionCloseHooks {
     runAll(hooks);
   }
 
+  @SuppressWarnings("ReferenceEquality") // Other empty lists are mutable.
   private static List<Runnable> with(List<Runnable> current, Runnable hook) {
     // Not a hash set: there are few hooks, and hashing a new object calls into the JVM.
     List<Runnable> mutable = current == NONE ? new ArrayList<>(2) : current;

@@ -137,20 +137,22 @@ public final class ErrorResponses {
   }
 
   private static List<?> entriesOf(Record struct) {
-    if (struct instanceof AlterReplicaLogDirs.Request moves) {
-      return moves.dirs().stream().flatMap(dir -> dir.topics().stream()).toList();
-    } else if (struct instanceof AlterUserScramCredentials.Request users) {
-      return Stream.concat(
-              users.deletions().stream().map(deletion -> deletion.name()),
-              users.upsertions().stream().map(upsertion -> upsertion.name()))
-          .distinct()
-          .toList();
-    } else if (struct instanceof DescribeLogDirs.Request) {
-      return List.of(); // It names topics, but its response lists directories.
-    }
-    return first(struct, component -> component.getType() == List.class) instanceof List<?> entries
-        ? entries
-        : List.of();
+    return switch (struct) {
+      case AlterReplicaLogDirs.Request moves ->
+          moves.dirs().stream().flatMap(dir -> dir.topics().stream()).toList();
+      case AlterUserScramCredentials.Request users ->
+          Stream.concat(
+                  users.deletions().stream().map(deletion -> deletion.name()),
+                  users.upsertions().stream().map(upsertion -> upsertion.name()))
+              .distinct()
+              .toList();
+      case DescribeLogDirs.Request _ ->
+          List.of(); // It names topics, but its response lists directories.
+      default ->
+          first(struct, component -> component.getType() == List.class) instanceof List<?> entries
+              ? entries
+              : List.of();
+    };
   }
 
   /** Returns the first of the matching components that is neither null nor an empty list. */

@@ -44,31 +44,23 @@ final class GroupIdOverhead {
   }
 
   private static int groupIdLength(Record request) {
-    if (request instanceof OffsetFetch.Request fetch) {
-      return Math.max(
-          fetch.groupId().length(),
-          fetch.groups().stream().mapToInt(group -> group.groupId().length()).max().orElse(0));
-    } else if (request instanceof DescribeShareGroupOffsets.Request describe) {
-      return describe.groups().stream().mapToInt(group -> group.groupId().length()).max().orElse(0);
-    } else if (request instanceof OffsetCommit.Request groupRequest) {
-      return groupRequest.groupId().length();
-    } else if (request instanceof TxnOffsetCommit.Request groupRequest) {
-      return groupRequest.groupId().length();
-    } else if (request instanceof OffsetDelete.Request groupRequest) {
-      return groupRequest.groupId().length();
-    } else if (request instanceof AlterShareGroupOffsets.Request groupRequest) {
-      return groupRequest.groupId().length();
-    } else if (request instanceof InitializeShareGroupState.Request groupRequest) {
-      return groupRequest.groupId().length();
-    } else if (request instanceof ReadShareGroupState.Request groupRequest) {
-      return groupRequest.groupId().length();
-    } else if (request instanceof ReadShareGroupStateSummary.Request groupRequest) {
-      return groupRequest.groupId().length();
-    } else if (request instanceof WriteShareGroupState.Request groupRequest) {
-      return groupRequest.groupId().length();
-    } else if (request instanceof DeleteShareGroupState.Request groupRequest) {
-      return groupRequest.groupId().length();
-    }
-    return 0;
+    return switch (request) {
+      case OffsetFetch.Request fetch ->
+          Math.max(
+              fetch.groupId().length(),
+              fetch.groups().stream().mapToInt(group -> group.groupId().length()).max().orElse(0));
+      case DescribeShareGroupOffsets.Request describe ->
+          describe.groups().stream().mapToInt(group -> group.groupId().length()).max().orElse(0);
+      case OffsetCommit.Request groupRequest -> groupRequest.groupId().length();
+      case TxnOffsetCommit.Request groupRequest -> groupRequest.groupId().length();
+      case OffsetDelete.Request groupRequest -> groupRequest.groupId().length();
+      case AlterShareGroupOffsets.Request groupRequest -> groupRequest.groupId().length();
+      case InitializeShareGroupState.Request groupRequest -> groupRequest.groupId().length();
+      case ReadShareGroupState.Request groupRequest -> groupRequest.groupId().length();
+      case ReadShareGroupStateSummary.Request groupRequest -> groupRequest.groupId().length();
+      case WriteShareGroupState.Request groupRequest -> groupRequest.groupId().length();
+      case DeleteShareGroupState.Request groupRequest -> groupRequest.groupId().length();
+      default -> 0;
+    };
   }
 }

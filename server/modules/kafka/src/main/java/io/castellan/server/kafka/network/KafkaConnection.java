@@ -586,7 +586,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       if (ctx.executor().inEventLoop()) {
         pauseReading();
         listenerContext.quotas().updateThrottledCount(quotaType, 1);
-        ScheduledFuture<?> unused =
+        ScheduledFuture<?> _ =
             ctx.executor()
                 .schedule(
                     () -> {

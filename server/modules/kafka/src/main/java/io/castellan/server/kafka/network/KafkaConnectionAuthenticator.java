@@ -194,6 +194,7 @@ public final class KafkaConnectionAuthenticator {
    * @param raw whether tokens will arrive without request headers
    * @return true if the mechanism is enabled and, on re-authentication, unchanged
    */
+  @SuppressWarnings("ReferenceEquality") // A listener has one instance of each.
   public boolean selectMechanism(String name, boolean raw) {
     SaslServerMechanism chosen = saslConfig == null ? null : saslConfig.find(name);
     reauthenticating = state == State.COMPLETE;

@@ -57,7 +57,7 @@ public record ListenerAuthConfig(
         authenticator.onTlsFailure();
       }
 
-      /** As in Apache Kafka, this is no failed authentication. Health checks do it all the time. */
+      // As in Apache Kafka, this is no failed authentication. Health checks do it all the time.
       @Override
       public void onAbandoned() {}
     };

@@ -137,30 +137,29 @@ final class RequestLog<R extends Record> implements KafkaRequestResponder<R> {
   /** Records and other bytes become null. They are users' data, and may have been released. */
   private void write(JsonGenerator json, @Nullable Object value) throws IOException {
     fields++;
-    if (value instanceof String || value instanceof Uuid) {
-      json.writeString(value.toString());
-    } else if (value instanceof Number || value instanceof Boolean) {
-      json.writeRawValue(value.toString());
-    } else if (value instanceof List<?> list) {
-      json.writeStartArray();
-      for (int i = 0; i < list.size() && fields < MAX_FIELDS; i++) {
-        write(json, list.get(i));
-      }
-      json.writeEndArray();
-    } else if (value instanceof Record message
-        && message.getClass().getPackageName().endsWith(".message")) {
-      json.writeStartObject();
-      for (RecordComponent field : message.getClass().getRecordComponents()) {
-        json.writeFieldName(field.getName());
-        try {
-          write(json, field.getAccessor().invoke(message));
-        } catch (ReflectiveOperationException e) {
-          json.writeNull();
+    switch (value) {
+      case String _, Uuid _ -> json.writeString(value.toString());
+      case Number _, Boolean _ -> json.writeRawValue(value.toString());
+      case List<?> list -> {
+        json.writeStartArray();
+        for (int i = 0; i < list.size() && fields < MAX_FIELDS; i++) {
+          write(json, list.get(i));
         }
+        json.writeEndArray();
       }
-      json.writeEndObject();
-    } else {
-      json.writeNull();
+      case Record message when message.getClass().getPackageName().endsWith(".message") -> {
+        json.writeStartObject();
+        for (RecordComponent field : message.getClass().getRecordComponents()) {
+          json.writeFieldName(field.getName());
+          try {
+            write(json, field.getAccessor().invoke(message));
+          } catch (ReflectiveOperationException e) {
+            json.writeNull();
+          }
+        }
+        json.writeEndObject();
+      }
+      case null, default -> json.writeNull();
     }
   }
 }

@@ -78,7 +78,7 @@ final class DelayedDeleteRecords {
     } else {
       PendingRequest request = new PendingRequest(targetOffset, callback);
       pending.add(request);
-      ScheduledTaskHandle unused = partition.executor().schedule(timeoutMs, () -> expire(request));
+      ScheduledTaskHandle _ = partition.executor().schedule(timeoutMs, () -> expire(request));
     }
   }
 

@@ -735,7 +735,7 @@ public final class Partition {
     }
     if (tiering.enabled() && !config.tiering().enabled() && partitionLog.logStartOffset() > 0) {
       // From now on the first segment no longer implies the log start offset.
-      var unused = handle.checkpoint();
+      var _ = handle.checkpoint();
     }
     partitionLog.updateConfig(newConfig);
     config = newConfig;

@@ -100,7 +100,7 @@ public final class PartitionHandle implements FetchablePartition {
     if (recovery == null) {
       task.run();
     } else {
-      var unused = recovery.completed().thenRun(task);
+      var _ = recovery.completed().thenRun(task);
     }
   }
 

@@ -100,7 +100,7 @@ public final class Throttler {
 
   private void await(long nanos) {
     try {
-      boolean unused = stopped.await(nanos, TimeUnit.NANOSECONDS);
+      var _ = stopped.await(nanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       stop();

@@ -128,7 +128,7 @@ final class UncleanRecovery {
   }
 
   private void ask(int broker, int attempt) {
-    var unused =
+    var _ =
         lookup
             .logEnd(broker, partition.topicPartition(), leaderEpoch)
             .whenCompleteAsync(

@@ -82,12 +82,11 @@ final class RaftMetrics {
             () -> List.of(status.get().state()), state -> MetricLabels.of("current_state", state))
         .gauge(MetricDescriptor.of(STRIMZI_PREFIX + "current_state", stateHelp), state -> 1);
     PerEntityMetrics<?> mbean = registry.forOne(this, MetricLabels.NONE);
-    mbean.gauge(
-        TYPE.attribute("current-state", stateHelp).jmxOnly(), unused -> status.get().state());
+    mbean.gauge(TYPE.attribute("current-state", stateHelp).jmxOnly(), _ -> status.get().state());
     mbean.gauge(
         TYPE.attribute("current-vote-directory-id", "The directory that this node voted for")
             .jmxOnly(),
-        unused -> vote(status.get()).directoryId().toString());
+        _ -> vote(status.get()).directoryId().toString());
     gauge(
         mbean,
         "current-leader",
@@ -168,7 +167,7 @@ final class RaftMetrics {
       PerEntityMetrics<?> mbean, String name, String help, Supplier<Number> value) {
     mbean.gauge(
         TYPE.attribute(name, help).withAlias(STRIMZI_PREFIX + name.replace('-', '_')),
-        unused -> value.get().doubleValue());
+        _ -> value.get().doubleValue());
   }
 
   private static void declareTraffic(PerEntityMetrics<ClientTraffic> mbean) {

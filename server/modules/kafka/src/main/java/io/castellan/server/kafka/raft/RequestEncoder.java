@@ -47,26 +47,18 @@ final class RequestEncoder {
   }
 
   KafkaCall<?, RaftResponse> encode(RaftRequest request) {
-    if (request instanceof RaftRequest.Fetch fetch) {
-      return fetch(fetch);
-    } else if (request instanceof RaftRequest.FetchSnapshot fetch) {
-      return fetchSnapshot(fetch);
-    } else if (request instanceof RaftRequest.Vote vote) {
-      return vote(vote);
-    } else if (request instanceof RaftRequest.BeginEpoch begin) {
-      return beginEpoch(begin);
-    } else if (request instanceof RaftRequest.EndEpoch end) {
-      return endEpoch(end);
-    } else if (request instanceof RaftRequest.UpdateVoter update) {
-      return updateVoter(update.epoch(), update.voter());
-    } else if (request instanceof RaftRequest.AddVoter add) {
-      return addVoter(add);
-    } else if (request instanceof RaftRequest.RemoveVoter remove) {
-      return removeVoter(remove.key());
-    } else if (request instanceof RaftRequest.Versions) {
-      return versions();
-    }
-    throw new IllegalArgumentException("Only admin clients send " + request);
+    return switch (request) {
+      case RaftRequest.Fetch fetch -> fetch(fetch);
+      case RaftRequest.FetchSnapshot fetch -> fetchSnapshot(fetch);
+      case RaftRequest.Vote vote -> vote(vote);
+      case RaftRequest.BeginEpoch begin -> beginEpoch(begin);
+      case RaftRequest.EndEpoch end -> endEpoch(end);
+      case RaftRequest.UpdateVoter update -> updateVoter(update.epoch(), update.voter());
+      case RaftRequest.AddVoter add -> addVoter(add);
+      case RaftRequest.RemoveVoter remove -> removeVoter(remove.key());
+      case RaftRequest.Versions _ -> versions();
+      default -> throw new IllegalArgumentException("Only admin clients send " + request);
+    };
   }
 
   private KafkaCall<?, RaftResponse> fetch(RaftRequest.Fetch fetch) {

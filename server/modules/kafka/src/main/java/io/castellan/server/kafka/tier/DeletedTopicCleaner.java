@@ -50,7 +50,7 @@ final class DeletedTopicCleaner {
   /** Takes over a watched partition whose topic the controller has deleted. */
   void onDeleted(RemotePartition partition, boolean wasLeader) {
     // The local log is about to go, so nothing else would remember this over a restart.
-    var unused = context.metadata.markDeleted(partition);
+    var _ = context.metadata.markDeleted(partition);
     long nowMs = context.clock.monotonicMs();
     long lastMs = nowMs + repeatDelayMs();
     deleted.put(partition, new Schedule(wasLeader ? nowMs : lastMs, lastMs));

@@ -195,7 +195,7 @@ final class LogResumer {
           local.logEndOffset(),
           prefix.endOffset());
       local.restartAfter(prefix, logStartOffset, context.clock.wallClockMs());
-      var unused = partition.handle().checkpoint();
+      var _ = partition.handle().checkpoint();
     };
   }
 

@@ -58,7 +58,7 @@ public final class RemoteLogManager implements RemoteLogService, AutoCloseable {
           "Tiered storage is off, and this broker will not serve tiered topics: " + reasonOff);
     }
     for (String role : List.of("consumer", "producer")) {
-      var unused = MetadataLogin.of(settings, role);
+      var _ = MetadataLogin.of(settings, role);
     }
     Map<String, String> keys = TieredStorageSettings.storageKeys(settings);
     String ignored =

@@ -64,8 +64,8 @@ final class RemoteQuota {
         " of the recent delays that the "
             + kind
             + " quota demanded, in milliseconds; NaN without any";
-    mbean.gauge(type.attribute(name + "avg", "Mean" + help), unused -> throttleMs.average());
-    mbean.gauge(type.attribute(name + "max", "Longest" + help), unused -> throttleMs.max());
+    mbean.gauge(type.attribute(name + "avg", "Mean" + help), _ -> throttleMs.average());
+    mbean.gauge(type.attribute(name + "max", "Longest" + help), _ -> throttleMs.max());
   }
 
   /** Counts bytes, but only under a limit, so that a new limit does not punish earlier traffic. */

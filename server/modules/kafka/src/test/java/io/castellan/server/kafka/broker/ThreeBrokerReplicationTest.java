@@ -185,7 +185,7 @@ class ThreeBrokerReplicationTest {
       admin.createTopics(List.of(new NewTopic("near", Map.of(0, List.of(0, 1, 2))))).all().get();
       cluster.awaitFullIsr("near");
       for (int number = 0; number < sent; number++) {
-        var unused = producer.send(new ProducerRecord<>("near", 0, null, number));
+        var _ = producer.send(new ProducerRecord<>("near", 0, null, number));
       }
       producer.flush();
     }

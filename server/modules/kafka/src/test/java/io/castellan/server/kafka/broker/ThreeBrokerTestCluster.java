@@ -94,7 +94,7 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
   void start(int id, UnaryOperator<BrokerConfig> configModifier) throws Exception {
     Map<String, String> properties = new HashMap<>(extraConfig);
     properties.put("broker.id", String.valueOf(id));
-    int port = ports.computeIfAbsent(id, unused -> FreePorts.free());
+    int port = ports.computeIfAbsent(id, _ -> FreePorts.free());
     properties.put("listeners", "PLAINTEXT://127.0.0.1:" + port);
     properties.put("log.dirs", directory(id).toString());
     properties.put("zookeeper.connect", "127.0.0.1:" + zooKeeper.address().getPort());

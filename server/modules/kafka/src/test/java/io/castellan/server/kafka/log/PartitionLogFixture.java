@@ -49,7 +49,6 @@ public final class PartitionLogFixture implements AutoCloseable {
         directory, config(overrides), PartitionLogRecovery.CheckpointState.NONE);
   }
 
-  /** Recovers the log in a directory left by a crash. */
   /** Opens or creates the log of a tiered topic. */
   public static PartitionLogFixture tiered(
       Path root, PartitionLogRecovery.CheckpointState checkpoints) throws IOException {

@@ -15,7 +15,7 @@ class SegmentsWithTxnIndexFileTest {
   void keepsAFileWithoutAChecksumOnlyIfItListsOffsets(
       String line, boolean kept, @TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve(SegmentsWithTxnIndexFile.FILE), line + "\n");
-    SegmentsWithTxnIndexFile unused = SegmentsWithTxnIndexFile.read(directory);
+    var _ = SegmentsWithTxnIndexFile.read(directory);
     assertEquals(kept, Files.exists(file));
   }
 }

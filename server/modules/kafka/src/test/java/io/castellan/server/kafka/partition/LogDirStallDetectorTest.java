@@ -117,7 +117,7 @@ class LogDirStallDetectorTest {
     ReplicaStateChangeApplier applier = applierWithStalledCheckpoints();
     Predicate<SimulatedFileOperation> write = SimulatedFileOperation.of(Kind.WRITE, ".log");
     disk.hangWhen(write.or(CHECKPOINT_WRITE));
-    var unused = broker.send(PARTITION, "value");
+    var _ = broker.send(PARTITION, "value");
     Await.strictly(() -> disk.count(write) > 0);
     CompletableFuture<ErrorCode> result = becomeLeader(applier);
     check();

@@ -298,7 +298,7 @@ final class ClusterModel {
         if (kept.contains(id)) {
           replicas.add(id);
         } else if (!added.isEmpty()) {
-          replicas.add(added.remove(0));
+          replicas.add(added.removeFirst());
         }
       }
       replicas.addAll(added);

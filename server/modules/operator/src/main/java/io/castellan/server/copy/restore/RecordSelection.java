@@ -208,7 +208,7 @@ public final class RecordSelection {
       throws IOException {
     for (int piece = 0; piece < backups.size() && untilMs < Long.MAX_VALUE; piece++) {
       BackupManifest backup = backups.get(piece);
-      var unused =
+      var _ =
           new ExtentScan(
               store, trusted, backup.indexes(), logsOf(some, piece), new CutFinder(some, backup));
     }

@@ -49,7 +49,8 @@ public record BrokerSetting(
         onFailure.accept(e.getMessage());
       }
     }
-    settings.sort(Comparator.comparing(BrokerSetting::name).thenComparing(BrokerSetting::broker));
+    settings.sort(
+        Comparator.comparing(BrokerSetting::name).thenComparingInt(BrokerSetting::broker));
     return settings;
   }
 

@@ -38,7 +38,7 @@ final class MetadataComparison {
             Comparator.<Integer, Long>comparing(id -> offsets.getOrDefault(id, -1L))
                 .thenComparing(id -> !namesFormerController(view(id)))
                 .thenComparing(id -> view(id).controller() == id)
-                .thenComparing(id -> votes(view(id).controller()))
+                .thenComparingLong(id -> votes(view(id).controller()))
                 .thenComparing(id -> id));
     views.forEach(this::add);
   }

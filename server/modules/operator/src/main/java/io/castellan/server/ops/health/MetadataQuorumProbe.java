@@ -67,7 +67,7 @@ final class MetadataQuorumProbe {
         throw e;
       }
       retryAtMs = Clock.SYSTEM.monotonicMs() + RETRY_AFTER_TIMEOUT_MS;
-      var unused = request.thenRun(() -> retryAtMs = Long.MIN_VALUE);
+      var _ = request.thenRun(() -> retryAtMs = Long.MIN_VALUE);
       return null;
     }
     if (meansNoLeader(response.errorCode(), response.errorMessage())) {

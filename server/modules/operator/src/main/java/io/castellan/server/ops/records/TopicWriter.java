@@ -280,7 +280,7 @@ public final class TopicWriter {
                 .cluster()
                 .submit(
                     brokerId, TopicCalls.produce(encoded, ClusterClient.ADMIN_TIMEOUT_MS), false));
-    var unused = request.response.whenComplete((response, error) -> answered.add(request));
+    var _ = request.response.whenComplete((response, error) -> answered.add(request));
   }
 
   private ByteBuf encode(PartitionOutbox.Batch batch) {

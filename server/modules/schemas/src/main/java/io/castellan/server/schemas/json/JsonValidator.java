@@ -62,7 +62,7 @@ final class JsonValidator {
     SchemaRegistry registry =
         SchemaRegistry.builder()
             .defaultDialectId(SpecificationVersion.DRAFT_7.getDialectId())
-            .dialectRegistry((id, unused) -> dialect(id))
+            .dialectRegistry((id, _) -> dialect(id))
             .schemaLoader(new ReferenceLoader(documents))
             .nodeReader(new ReferenceReader())
             .schemaRegistryConfig(config)

@@ -417,7 +417,8 @@ final class KeywordRules {
         ? read.booleanValue() && !read.equals(written)
         : read.isNumber()
             && (!written.isNumber()
-                || read.decimalValue().compareTo(written.decimalValue()) * tighter > 0)) {
+                || Integer.signum(read.decimalValue().compareTo(written.decimalValue())) * tighter
+                    > 0)) {
       changed(keyword, change);
     }
   }

@@ -212,23 +212,24 @@ final class DescriptorPrinter {
   }
 
   private static String literal(Object value) {
-    if (value instanceof Message message) {
-      ProtoOutput fields = new ProtoOutput();
-      forEachValue(
-          message,
-          (field, item) ->
-              fields.add(
-                  (field.isExtension() ? "[" + field.getFullName() + "]" : field.getName())
-                      + ": "
-                      + literal(item)
-                      + " "));
-      return "{" + fields + "}";
-    } else if (value instanceof ByteString bytes) {
-      return '"' + TextFormat.escapeBytes(bytes) + '"';
-    } else if (value instanceof EnumValueDescriptor constant) {
-      return constant.getName();
-    }
-    return value instanceof String text ? ProtoOutput.quote(text) : value.toString();
+    return switch (value) {
+      case Message message -> {
+        ProtoOutput fields = new ProtoOutput();
+        forEachValue(
+            message,
+            (field, item) ->
+                fields.add(
+                    (field.isExtension() ? "[" + field.getFullName() + "]" : field.getName())
+                        + ": "
+                        + literal(item)
+                        + " "));
+        yield "{" + fields + "}";
+      }
+      case ByteString bytes -> '"' + TextFormat.escapeBytes(bytes) + '"';
+      case EnumValueDescriptor constant -> constant.getName();
+      case String text -> ProtoOutput.quote(text);
+      default -> value.toString();
+    };
   }
 
   private static void forEachValue(Message message, BiConsumer<FieldDescriptor, Object> action) {

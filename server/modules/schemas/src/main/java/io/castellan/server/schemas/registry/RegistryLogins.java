@@ -179,7 +179,7 @@ final class RegistryLogins implements RegistryAuthenticator {
 
   private static void awaitProvider(@Nullable CompletionStage<?> loading) {
     if (loading != null) {
-      var unused =
+      var _ =
           loading
               .handle((key, failure) -> true)
               .toCompletableFuture()

@@ -153,7 +153,7 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
             : new ListenerTlsMode(TlsContext.openServer(listener.tls()), false);
     if (transport == null) {
       transport = resources.add(NettyTransport.open("schema-registry-io", 1));
-      var unused =
+      var _ =
           transport
               .eventLoops()
               .scheduleWithFixedDelay(dispatcher::refresh, 0, REFRESH_MS, TimeUnit.MILLISECONDS);
@@ -194,7 +194,7 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
             call.certificateSubject(),
             HttpApi.clientAddress(call.remoteAddress()),
             body::bytes);
-    var unused = dispatcher.submit(request).thenAccept(reply -> respond(call, reply));
+    var _ = dispatcher.submit(request).thenAccept(reply -> respond(call, reply));
   }
 
   private void refuse(HttpCall call, int code, String message) {

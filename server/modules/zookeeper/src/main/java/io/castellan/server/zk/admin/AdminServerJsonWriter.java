@@ -33,29 +33,27 @@ final class AdminServerJsonWriter {
   }
 
   private static void write(JsonGenerator out, @Nullable Object value) throws IOException {
-    if (value == null) {
-      out.writeNull();
-    } else if (value instanceof Map<?, ?> map) {
-      out.writeStartObject();
-      for (Map.Entry<?, ?> entry : map.entrySet()) {
-        out.writeFieldName(String.valueOf(entry.getKey()));
-        write(out, entry.getValue());
+    switch (value) {
+      case Map<?, ?> map -> {
+        out.writeStartObject();
+        for (Map.Entry<?, ?> entry : map.entrySet()) {
+          out.writeFieldName(String.valueOf(entry.getKey()));
+          write(out, entry.getValue());
+        }
+        out.writeEndObject();
       }
-      out.writeEndObject();
-    } else if (value instanceof Collection<?> list) {
-      out.writeStartArray();
-      for (Object element : list) {
-        write(out, element);
+      case Collection<?> list -> {
+        out.writeStartArray();
+        for (Object element : list) {
+          write(out, element);
+        }
+        out.writeEndArray();
       }
-      out.writeEndArray();
-    } else if (value instanceof Boolean bool) {
-      out.writeBoolean(bool);
-    } else if (value instanceof Double || value instanceof Float) {
-      out.writeNumber(((Number) value).doubleValue());
-    } else if (value instanceof Number number) {
-      out.writeNumber(number.longValue());
-    } else {
-      out.writeString(value.toString());
+      case Boolean bool -> out.writeBoolean(bool);
+      case Double _, Float _ -> out.writeNumber(((Number) value).doubleValue());
+      case Number number -> out.writeNumber(number.longValue());
+      case null -> out.writeNull();
+      default -> out.writeString(value.toString());
     }
   }
 }

@@ -140,7 +140,7 @@ public final class FourLetterCommands {
     if (peers == null) {
       output.accept("");
     } else {
-      var unused = peers.testLinks().thenAccept(report -> output.accept(report.text()));
+      var _ = peers.testLinks().thenAccept(report -> output.accept(report.text()));
     }
   }
 

@@ -41,7 +41,7 @@ public record X509AuthScheme(String superUser) implements ZkAuthScheme {
   @Override
   public boolean isValid(String id) {
     try {
-      var unused = new X500Principal(id);
+      var _ = new X500Principal(id);
       return true;
     } catch (IllegalArgumentException e) {
       return false;

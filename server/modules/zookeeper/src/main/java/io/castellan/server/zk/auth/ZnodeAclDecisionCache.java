@@ -29,6 +29,7 @@ public final class ZnodeAclDecisionCache {
    */
   private record Key(List<Acl> acl, Permission permission, List<Id> identities) {
     @Override
+    @SuppressWarnings("ReferenceEquality") // Comparing the lists would be slow.
     public boolean equals(Object other) {
       return other instanceof Key key
           && key.acl == acl

@@ -132,22 +132,18 @@ public final class BoundedTreeLoader {
 
   /** Estimates a transaction's effect without the tree. */
   private long growth(Txn txn) {
-    if (txn instanceof MultiTxn multi) {
-      return multi.parts().stream().mapToLong(part -> growth(part.txn())).sum();
-    } else if (txn instanceof CreateTxn create) {
-      return created(create.path(), create.data(), create.acl(), !create.ephemeral());
-    } else if (txn instanceof CreateContainerTxn create) {
-      return created(create.path(), create.data(), create.acl(), false);
-    } else if (txn instanceof CreateTtlTxn create) {
-      return created(create.path(), create.data(), create.acl(), false);
-    } else if (txn instanceof SetDataTxn set) {
-      return replaceLargeData(set.path(), set.data());
-    } else if (txn instanceof SetAclTxn set) {
-      return HeapSizes.acl(set.acl());
-    } else if (txn instanceof DeleteTxn delete) {
-      return replaceLargeData(delete.path(), null) - HeapSizes.znode(delete.path(), null, true);
-    }
-    return 0;
+    return switch (txn) {
+      case MultiTxn multi -> multi.parts().stream().mapToLong(part -> growth(part.txn())).sum();
+      case CreateTxn create ->
+          created(create.path(), create.data(), create.acl(), !create.ephemeral());
+      case CreateContainerTxn create -> created(create.path(), create.data(), create.acl(), false);
+      case CreateTtlTxn create -> created(create.path(), create.data(), create.acl(), false);
+      case SetDataTxn set -> replaceLargeData(set.path(), set.data());
+      case SetAclTxn set -> HeapSizes.acl(set.acl());
+      case DeleteTxn delete ->
+          replaceLargeData(delete.path(), null) - HeapSizes.znode(delete.path(), null, true);
+      default -> 0;
+    };
   }
 
   private long created(String path, byte @Nullable [] data, List<Acl> acl, boolean persistent) {

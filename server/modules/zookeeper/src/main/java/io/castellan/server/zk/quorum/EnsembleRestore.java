@@ -134,7 +134,7 @@ final class EnsembleRestore {
   private void finish(@Nullable String error) {
     reset();
     Consumer<@Nullable String> callback = onDone;
-    onDone = unused -> {}; // It refers to the uploaded tree.
+    onDone = _ -> {}; // It refers to the uploaded tree.
     callback.accept(error);
   }
 

@@ -207,7 +207,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
 
   private void answerPoll(long from, ElectionMessage question) {
     if (VoterPoll.wantsReport(question) && pipeline.isServing() && !isLooking()) {
-      var unused =
+      var _ =
           report()
               .thenAcceptAsync(
                   found -> {

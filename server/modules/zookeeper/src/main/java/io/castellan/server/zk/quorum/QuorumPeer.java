@@ -242,34 +242,34 @@ public final class QuorumPeer
 
   @Override
   public boolean begin(ZabAction action, Runnable next) {
-    if (action instanceof ZabAction.Send send) {
-      boolean held =
-          send.message() instanceof ZabMessage.Proposal proposal
-              && pipeline.isHeldForBatching(proposal.txn().zxid());
-      metricsRecorder.onSent(
-          send.to(), send.message(), connections.send(send.to(), send.message(), held));
-    } else if (action instanceof ZabAction.DropLearner drop) {
-      log.warn("Disconnecting a follower or observer: {}", drop.reason());
-      connections.close(drop.connection());
-    } else if (action instanceof ZabAction.StartServing serve) {
-      serve(serve);
-    } else if (action instanceof ZabAction.LeaveRole leave) {
-      lifecycle.leave(leave.reason());
-    } else if (action instanceof ZabAction.LeaveOnStaleLeaderEpoch staleEpoch) {
-      lifecycle.leaveOnStaleLeaderEpoch(staleEpoch.epoch());
-    } else if (action instanceof ZabAction.SwitchLeader switchLeader) {
-      lifecycle.switchLeader(switchLeader.leader());
-    } else if (action instanceof ZabAction.WriteNextConfig
-        || action instanceof ZabAction.ActivateConfig) {
-      quorumConfig.begin(action, next);
-      lifecycle.electionDriver().onReconfigured();
-      return false;
-    } else if (action instanceof ZabAction.SearchTxnLog search) {
-      searchTxnLog(search.connection(), search.zxid());
-    } else if (action instanceof ZabAction.SendFromTxnLog sendFromLog) {
-      connections.sendLogged(sendFromLog, historyLane, syncSource);
-    } else {
-      return storage.begin(action, next);
+    switch (action) {
+      case ZabAction.Send send -> {
+        boolean held =
+            send.message() instanceof ZabMessage.Proposal proposal
+                && pipeline.isHeldForBatching(proposal.txn().zxid());
+        metricsRecorder.onSent(
+            send.to(), send.message(), connections.send(send.to(), send.message(), held));
+      }
+      case ZabAction.DropLearner drop -> {
+        log.warn("Disconnecting a follower or observer: {}", drop.reason());
+        connections.close(drop.connection());
+      }
+      case ZabAction.StartServing serve -> serve(serve);
+      case ZabAction.LeaveRole leave -> lifecycle.leave(leave.reason());
+      case ZabAction.LeaveOnStaleLeaderEpoch staleEpoch ->
+          lifecycle.leaveOnStaleLeaderEpoch(staleEpoch.epoch());
+      case ZabAction.SwitchLeader switchLeader -> lifecycle.switchLeader(switchLeader.leader());
+      case ZabAction.WriteNextConfig _, ZabAction.ActivateConfig _ -> {
+        quorumConfig.begin(action, next);
+        lifecycle.electionDriver().onReconfigured();
+        return false;
+      }
+      case ZabAction.SearchTxnLog search -> searchTxnLog(search.connection(), search.zxid());
+      case ZabAction.SendFromTxnLog sendFromLog ->
+          connections.sendLogged(sendFromLog, historyLane, syncSource);
+      default -> {
+        return storage.begin(action, next);
+      }
     }
     return true;
   }
@@ -324,7 +324,7 @@ public final class QuorumPeer
         stopped.countDown();
       });
       try {
-        boolean unused = stopped.await(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        var _ = stopped.await(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

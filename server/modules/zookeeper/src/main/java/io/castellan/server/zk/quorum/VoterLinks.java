@@ -53,7 +53,7 @@ record VoterLinks(long self, PortProbe ports) {
   private CompletableFuture<Boolean> reaches(
       ServerLine server, boolean leads, Predicate<Outcome> passes) {
     CompletableFuture<Boolean> any = new CompletableFuture<>();
-    var unused =
+    var _ =
         CompletableFuture.allOf(
                 server.addresses().stream()
                     .map(address -> reaches(address, leads, passes))

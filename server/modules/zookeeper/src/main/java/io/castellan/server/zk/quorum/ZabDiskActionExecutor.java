@@ -164,35 +164,34 @@ public final class ZabDiskActionExecutor {
       needsFullSync = true;
       return true;
     }
-    if (action instanceof ZabAction.Fsync) {
-      pipeline.onLogLane(() -> ZabDiskActionExecutor::noOp, next);
-    } else if (action instanceof ZabAction.WriteAcceptedEpoch write) {
-      pipeline.onLogLane(
-          () -> {
-            store.epochs().writeAcceptedEpoch(write.epoch());
-            return () -> acceptedEpoch = write.epoch();
-          },
-          next);
-    } else if (action instanceof ZabAction.WriteCurrentEpoch write) {
-      pipeline.onLogLane(
-          () -> {
-            store.witness().onComplete(); // The leader's history is on disk.
-            store.epochs().writeCurrentEpoch(write.epoch());
-            store.witness().onEpochChanged();
-            return () -> {
-              currentEpoch = write.epoch();
-              epochEnd = 0;
-              lostLog = null;
-            };
-          },
-          next);
-    } else if (action instanceof ZabAction.TruncateTo truncate) {
-      afterSnapshots(() -> truncate(truncate.zxid()), next);
-    } else if (action instanceof ZabAction.InstallSnapshot install) {
-      afterSnapshots(() -> install(install.image()), next);
-    } else {
-      throw new IllegalStateException(
-          "Unexpected action " + action + ", which is not a disk action");
+    switch (action) {
+      case ZabAction.Fsync _ -> pipeline.onLogLane(() -> ZabDiskActionExecutor::noOp, next);
+      case ZabAction.WriteAcceptedEpoch write ->
+          pipeline.onLogLane(
+              () -> {
+                store.epochs().writeAcceptedEpoch(write.epoch());
+                return () -> acceptedEpoch = write.epoch();
+              },
+              next);
+      case ZabAction.WriteCurrentEpoch write ->
+          pipeline.onLogLane(
+              () -> {
+                store.witness().onComplete(); // The leader's history is on disk.
+                store.epochs().writeCurrentEpoch(write.epoch());
+                store.witness().onEpochChanged();
+                return () -> {
+                  currentEpoch = write.epoch();
+                  epochEnd = 0;
+                  lostLog = null;
+                };
+              },
+              next);
+      case ZabAction.TruncateTo truncate -> afterSnapshots(() -> truncate(truncate.zxid()), next);
+      case ZabAction.InstallSnapshot install ->
+          afterSnapshots(() -> install(install.image()), next);
+      default ->
+          throw new IllegalStateException(
+              "Unexpected action " + action + ", which is not a disk action");
     }
     return false;
   }

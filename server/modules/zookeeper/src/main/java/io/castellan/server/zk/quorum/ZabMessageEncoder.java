@@ -31,96 +31,95 @@ final class ZabMessageEncoder {
   }
 
   private void write(ZabMessage message) {
-    if (message instanceof ZabMessage.Proposal proposal) {
-      writePacket(PacketType.PROPOSAL, proposal.txn().zxid(), proposal.txn()::write);
-    } else if (message instanceof ZabMessage.Commit commit) {
-      writePacket(PacketType.COMMIT, commit.zxid(), null);
-    } else if (message instanceof ZabMessage.Ack ack) {
-      writePacket(PacketType.ACK, ack.zxid(), null);
-    } else if (message instanceof ZabMessage.Request request) {
-      writeRequest(request.request());
-    } else if (message instanceof ZabMessage.Inform inform) {
-      writePacket(PacketType.INFORM, inform.txn().zxid(), inform.txn()::write);
-    } else if (message instanceof ZabMessage.Ping ping) {
-      writePacket(PacketType.PING, ping.zxid(), null);
-    } else if (message instanceof ZabMessage.PingResponse pingResponse) {
-      writePacket(PacketType.PING, pingResponse.zxid(), data -> writeSessions(pingResponse, data));
-    } else if (message instanceof ZabMessage.SyncRequest sync) {
-      writePacketHeader(PacketType.REQUEST, NO_ZXID);
-      int mark = writer.beginLength();
-      writeRequestHeader(sync.sessionId(), sync.cxid(), OpCode.SYNC);
-      writer.endLength(mark);
-      writer.writeInt(NO_LENGTH);
-    } else if (message instanceof ZabMessage.SyncResponse) {
-      writePacket(PacketType.SYNC, 0, null);
-    } else if (message instanceof ZabMessage.Revalidate revalidate) {
-      writePacket(
-          PacketType.REVALIDATE,
-          NO_ZXID,
-          data -> {
-            data.writeLong(revalidate.sessionId());
-            data.writeInt(revalidate.timeoutMs());
-          });
-    } else if (message instanceof ZabMessage.RevalidateResponse response) {
-      writePacket(
-          PacketType.REVALIDATE,
-          NO_ZXID,
-          data -> {
-            data.writeLong(response.sessionId());
-            data.writeBoolean(response.valid());
-          });
-    } else if (message instanceof ZabMessage.CommitAndActivate commit) {
-      writePacket(
-          PacketType.COMMIT_AND_ACTIVATE, commit.zxid(), data -> data.writeLong(commit.leader()));
-    } else if (message instanceof ZabMessage.InformAndActivate inform) {
-      writePacket(
-          PacketType.INFORM_AND_ACTIVATE,
-          inform.txn().zxid(),
-          data -> {
-            data.writeLong(inform.leader());
-            inform.txn().write(data);
-          });
-    } else {
-      writeSyncPhaseMessage(message);
+    switch (message) {
+      case ZabMessage.Proposal proposal ->
+          writePacket(PacketType.PROPOSAL, proposal.txn().zxid(), proposal.txn()::write);
+      case ZabMessage.Commit commit -> writePacket(PacketType.COMMIT, commit.zxid(), null);
+      case ZabMessage.Ack ack -> writePacket(PacketType.ACK, ack.zxid(), null);
+      case ZabMessage.Request request -> writeRequest(request.request());
+      case ZabMessage.Inform inform ->
+          writePacket(PacketType.INFORM, inform.txn().zxid(), inform.txn()::write);
+      case ZabMessage.Ping ping -> writePacket(PacketType.PING, ping.zxid(), null);
+      case ZabMessage.PingResponse pingResponse ->
+          writePacket(
+              PacketType.PING, pingResponse.zxid(), data -> writeSessions(pingResponse, data));
+      case ZabMessage.SyncRequest sync -> {
+        writePacketHeader(PacketType.REQUEST, NO_ZXID);
+        int mark = writer.beginLength();
+        writeRequestHeader(sync.sessionId(), sync.cxid(), OpCode.SYNC);
+        writer.endLength(mark);
+        writer.writeInt(NO_LENGTH);
+      }
+      case ZabMessage.SyncResponse _ -> writePacket(PacketType.SYNC, 0, null);
+      case ZabMessage.Revalidate revalidate ->
+          writePacket(
+              PacketType.REVALIDATE,
+              NO_ZXID,
+              data -> {
+                data.writeLong(revalidate.sessionId());
+                data.writeInt(revalidate.timeoutMs());
+              });
+      case ZabMessage.RevalidateResponse response ->
+          writePacket(
+              PacketType.REVALIDATE,
+              NO_ZXID,
+              data -> {
+                data.writeLong(response.sessionId());
+                data.writeBoolean(response.valid());
+              });
+      case ZabMessage.CommitAndActivate commit ->
+          writePacket(
+              PacketType.COMMIT_AND_ACTIVATE,
+              commit.zxid(),
+              data -> data.writeLong(commit.leader()));
+      case ZabMessage.InformAndActivate inform ->
+          writePacket(
+              PacketType.INFORM_AND_ACTIVATE,
+              inform.txn().zxid(),
+              data -> {
+                data.writeLong(inform.leader());
+                inform.txn().write(data);
+              });
+      default -> writeSyncPhaseMessage(message);
     }
   }
 
   /** Writes a message of Zab's discovery or synchronization phase. */
   private void writeSyncPhaseMessage(ZabMessage message) {
-    if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
-      writePacket(
-          learnerInfo.observer() ? PacketType.OBSERVER_INFO : PacketType.FOLLOWER_INFO,
-          Zxid.first(learnerInfo.acceptedEpoch()),
-          new LearnerIntroduction(
-                  learnerInfo.serverId(), LearnerIntroduction.ZAB_1_0, learnerInfo.configVersion())
-              ::write);
-    } else if (message instanceof ZabMessage.AckEpoch ackEpoch) {
-      writePacket(
-          PacketType.ACK_EPOCH,
-          ackEpoch.lastZxid(),
-          data -> data.writeInt((int) ackEpoch.currentEpoch()));
-    } else if (message instanceof ZabMessage.LeaderInfo leaderInfo) {
-      writePacket(
-          PacketType.LEADER_INFO,
-          Zxid.first(leaderInfo.epoch()),
-          data -> data.writeInt(LearnerIntroduction.ZAB_1_0));
-    } else if (message instanceof ZabMessage.Diff diff) {
-      writePacket(PacketType.DIFF, diff.zxid(), null);
-    } else if (message instanceof ZabMessage.Trunc truncate) {
-      writePacket(PacketType.TRUNC, truncate.zxid(), null);
-    } else if (message instanceof ZabMessage.Snap snap) {
-      writePacket(PacketType.SNAP, snap.image().zxid(), null);
-    } else if (message instanceof ZabMessage.NewLeader newLeader) {
-      byte[] config = newLeader.config().getBytes(StandardCharsets.UTF_8);
-      writePacket(
-          PacketType.NEW_LEADER,
-          Zxid.first(newLeader.epoch()),
-          data -> data.buffer().writeBytes(config));
-    } else if (message instanceof ZabMessage.UpToDate) {
-      writePacket(PacketType.UP_TO_DATE, NO_ZXID, null);
-    } else {
-      throw new IllegalStateException(
-          "Cannot encode message " + message.getClass() + ": unknown type");
+    switch (message) {
+      case ZabMessage.LearnerInfo learnerInfo ->
+          writePacket(
+              learnerInfo.observer() ? PacketType.OBSERVER_INFO : PacketType.FOLLOWER_INFO,
+              Zxid.first(learnerInfo.acceptedEpoch()),
+              new LearnerIntroduction(
+                      learnerInfo.serverId(),
+                      LearnerIntroduction.ZAB_1_0,
+                      learnerInfo.configVersion())
+                  ::write);
+      case ZabMessage.AckEpoch ackEpoch ->
+          writePacket(
+              PacketType.ACK_EPOCH,
+              ackEpoch.lastZxid(),
+              data -> data.writeInt((int) ackEpoch.currentEpoch()));
+      case ZabMessage.LeaderInfo leaderInfo ->
+          writePacket(
+              PacketType.LEADER_INFO,
+              Zxid.first(leaderInfo.epoch()),
+              data -> data.writeInt(LearnerIntroduction.ZAB_1_0));
+      case ZabMessage.Diff diff -> writePacket(PacketType.DIFF, diff.zxid(), null);
+      case ZabMessage.Trunc truncate -> writePacket(PacketType.TRUNC, truncate.zxid(), null);
+      case ZabMessage.Snap snap -> writePacket(PacketType.SNAP, snap.image().zxid(), null);
+      case ZabMessage.NewLeader newLeader -> {
+        byte[] config = newLeader.config().getBytes(StandardCharsets.UTF_8);
+        writePacket(
+            PacketType.NEW_LEADER,
+            Zxid.first(newLeader.epoch()),
+            data -> data.buffer().writeBytes(config));
+      }
+      case ZabMessage.UpToDate _ -> writePacket(PacketType.UP_TO_DATE, NO_ZXID, null);
+      default ->
+          throw new IllegalStateException(
+              "Cannot encode message " + message.getClass() + ": unknown type");
     }
   }
 

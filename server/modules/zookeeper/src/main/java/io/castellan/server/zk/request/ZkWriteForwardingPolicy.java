@@ -66,19 +66,21 @@ final class ZkWriteForwardingPolicy {
   }
 
   private boolean lacksRoomFor(Object body, StateBudget budget) {
-    if (body instanceof Multi.Request multi) {
-      return multi.parts().stream().anyMatch(part -> lacksRoomFor(part.op(), budget));
-    } else if (body instanceof Create.Request create) {
-      return lacksRoomToCreate(create.path(), create.data(), isEphemeral(create), budget);
-    } else if (body instanceof CreateTtl.Request create) {
-      return lacksRoomToCreate(create.path(), create.data(), false, budget);
-    } else if (body instanceof SetData.Request set) {
-      Znode node = ensemble.tree().image().find(set.path());
-      return node != null
-          && Priority.ofSetData(set.path(), set.data(), node.dataBytes()) == Priority.NEW
-          && !budget.admitsNew(StateKind.ZNODES, HeapSizes.data(set.data()));
-    }
-    return false;
+    return switch (body) {
+      case Multi.Request multi ->
+          multi.parts().stream().anyMatch(part -> lacksRoomFor(part.op(), budget));
+      case Create.Request create ->
+          lacksRoomToCreate(create.path(), create.data(), isEphemeral(create), budget);
+      case CreateTtl.Request create ->
+          lacksRoomToCreate(create.path(), create.data(), false, budget);
+      case SetData.Request set -> {
+        Znode node = ensemble.tree().image().find(set.path());
+        yield node != null
+            && Priority.ofSetData(set.path(), set.data(), node.dataBytes()) == Priority.NEW
+            && !budget.admitsNew(StateKind.ZNODES, HeapSizes.data(set.data()));
+      }
+      default -> false;
+    };
   }
 
   private boolean lacksRoomToCreate(

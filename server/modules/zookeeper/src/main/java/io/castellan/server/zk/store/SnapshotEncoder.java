@@ -85,6 +85,7 @@ public final class SnapshotEncoder {
     return id;
   }
 
+  @SuppressWarnings("ReferenceEquality") // Most znodes share that instance.
   private static boolean isOpen(List<Acl> acl) {
     return acl == Acl.OPEN || acl.equals(Acl.OPEN);
   }

@@ -64,32 +64,30 @@ final class TxnLogEntryFormatter {
   }
 
   private static String text(Txn txn) {
-    if (txn instanceof CreateTxn t) {
-      return commas(t.path(), text(t.data()), lines(t.acl()), t.ephemeral(), t.parentCversion());
-    } else if (txn instanceof CreateContainerTxn t) {
-      return commas(t.path(), text(t.data()), lines(t.acl()), t.parentCversion());
-    } else if (txn instanceof CreateTtlTxn t) {
-      return commas(t.path(), text(t.data()), lines(t.acl()), t.parentCversion(), t.ttlMs());
-    } else if (txn instanceof SetDataTxn t) {
-      return commas(t.path(), text(t.data()), t.version());
-    } else if (txn instanceof DeleteTxn t) {
-      return quote(t.path());
-    } else if (txn instanceof SetAclTxn t) {
-      List<String> acl = t.acl().stream().map(TxnLogEntryFormatter::structure).toList();
-      return commas(quote(t.path()), vector(acl), t.version());
-    } else if (txn instanceof CheckVersionTxn t) {
-      return commas(quote(t.path()), t.version());
-    } else if (txn instanceof CreateSessionTxn t) {
-      return Integer.toString(t.timeoutMs());
-    } else if (txn instanceof CloseSessionTxn t) {
-      List<String> paths = t.pathsToDelete();
-      return paths == null ? "" : vector(paths.stream().map(TxnLogEntryFormatter::quote).toList());
-    } else if (txn instanceof ErrorTxn t) {
-      return Integer.toString(t.err());
-    } else if (txn instanceof MultiTxn t) {
-      return String.join(";", t.parts().stream().map(TxnLogEntryFormatter::text).toList());
-    }
-    throw new IllegalStateException("Unknown transaction type " + txn.getClass());
+    return switch (txn) {
+      case CreateTxn t ->
+          commas(t.path(), text(t.data()), lines(t.acl()), t.ephemeral(), t.parentCversion());
+      case CreateContainerTxn t ->
+          commas(t.path(), text(t.data()), lines(t.acl()), t.parentCversion());
+      case CreateTtlTxn t ->
+          commas(t.path(), text(t.data()), lines(t.acl()), t.parentCversion(), t.ttlMs());
+      case SetDataTxn t -> commas(t.path(), text(t.data()), t.version());
+      case DeleteTxn t -> quote(t.path());
+      case SetAclTxn t -> {
+        List<String> acl = t.acl().stream().map(TxnLogEntryFormatter::structure).toList();
+        yield commas(quote(t.path()), vector(acl), t.version());
+      }
+      case CheckVersionTxn t -> commas(quote(t.path()), t.version());
+      case CreateSessionTxn t -> Integer.toString(t.timeoutMs());
+      case CloseSessionTxn t -> {
+        List<String> paths = t.pathsToDelete();
+        yield paths == null ? "" : vector(paths.stream().map(TxnLogEntryFormatter::quote).toList());
+      }
+      case ErrorTxn t -> Integer.toString(t.err());
+      case MultiTxn t ->
+          String.join(";", t.parts().stream().map(TxnLogEntryFormatter::text).toList());
+      default -> throw new IllegalStateException("Unknown transaction type " + txn.getClass());
+    };
   }
 
   private static String text(MultiTxn.Part part) {

@@ -8,6 +8,7 @@ import java.util.List;
  * Counts the znodes that share each interned ACL, so that its heap counts once. Owned by the
  * ensemble lane.
  */
+@SuppressWarnings("ReferenceEquality") // Most znodes share one instance of the open ACL.
 final class AclUsage {
   private final IdentityHashMap<List<Acl>, Integer> counts = new IdentityHashMap<>();
   private long heapBytes;

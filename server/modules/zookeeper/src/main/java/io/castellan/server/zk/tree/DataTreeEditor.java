@@ -139,7 +139,7 @@ public final class DataTreeEditor {
     }
     if (node.children().count() > 0) {
       Deque<String> childrenFirst = new ArrayDeque<>();
-      ImmutableDataTree.forEachFrom(path, node, (each, unused) -> childrenFirst.push(each));
+      ImmutableDataTree.forEachFrom(path, node, (each, _) -> childrenFirst.push(each));
       childrenFirst.forEach(each -> delete(each, zxid));
       return true;
     }

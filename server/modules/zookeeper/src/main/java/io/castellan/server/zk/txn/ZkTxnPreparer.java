@@ -245,16 +245,13 @@ public final class ZkTxnPreparer {
   }
 
   private static String pathOf(MultiOp op) {
-    if (op instanceof Create.Request create) {
-      return create.path();
-    } else if (op instanceof CreateTtl.Request create) {
-      return create.path();
-    } else if (op instanceof Delete.Request delete) {
-      return delete.path();
-    } else if (op instanceof SetData.Request set) {
-      return set.path();
-    }
-    return ((Check.Request) op).path();
+    return switch (op) {
+      case Create.Request create -> create.path();
+      case CreateTtl.Request create -> create.path();
+      case Delete.Request delete -> delete.path();
+      case SetData.Request set -> set.path();
+      case Check.Request check -> check.path();
+    };
   }
 
   private static MultiTxn.Part errorPart(Txn error) {

@@ -48,27 +48,25 @@ final class ZnodeLimiter {
    * context's tree.
    */
   boolean admits(PrepareContext context, ImmutableDataTree before, Txn txn) {
-    if (txn instanceof CreateTxn create) {
-      return admitsCreate(context, before, create.path(), create.data());
-    } else if (txn instanceof CreateContainerTxn create) {
-      return admitsCreate(context, before, create.path(), create.data());
-    } else if (txn instanceof CreateTtlTxn create) {
-      return admitsCreate(context, before, create.path(), create.data());
-    } else if (txn instanceof SetAclTxn set) {
-      return admits(context, before, set.path(), 0, () -> Priority.EXISTING);
-    } else if (txn instanceof SetDataTxn set && !set.path().equals(ImmutableDataTree.CONFIG)) {
-      Znode old = before.find(set.path());
-      int oldLength = old == null ? 0 : old.dataBytes();
-      // While a slow snapshot keeps the old data alive, new data of the same size is growth too.
-      long heldBytes = meter.excessHeldBytes() > 0 ? HeapSizes.data(set.data()) : 0;
-      return admits(
-          context,
-          before,
-          set.path(),
-          heldBytes,
-          () -> Priority.ofSetData(set.path(), set.data(), heldBytes > 0 ? 0 : oldLength));
-    }
-    return true;
+    return switch (txn) {
+      case CreateTxn create -> admitsCreate(context, before, create.path(), create.data());
+      case CreateContainerTxn create -> admitsCreate(context, before, create.path(), create.data());
+      case CreateTtlTxn create -> admitsCreate(context, before, create.path(), create.data());
+      case SetAclTxn set -> admits(context, before, set.path(), 0, () -> Priority.EXISTING);
+      case SetDataTxn set when !set.path().equals(ImmutableDataTree.CONFIG) -> {
+        Znode old = before.find(set.path());
+        int oldLength = old == null ? 0 : old.dataBytes();
+        // While a slow snapshot keeps the old data alive, new data of the same size is growth too.
+        long heldBytes = meter.excessHeldBytes() > 0 ? HeapSizes.data(set.data()) : 0;
+        yield admits(
+            context,
+            before,
+            set.path(),
+            heldBytes,
+            () -> Priority.ofSetData(set.path(), set.data(), heldBytes > 0 ? 0 : oldLength));
+      }
+      default -> true;
+    };
   }
 
   private boolean admitsCreate(

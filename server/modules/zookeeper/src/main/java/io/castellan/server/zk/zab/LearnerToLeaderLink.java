@@ -45,19 +45,19 @@ final class LearnerToLeaderLink {
 
   /** Handles a message from the leader that carries no transaction, such as PING or SYNC. */
   List<ZabAction> onMessage(ZabMessage message) {
-    if (message instanceof ZabMessage.Ping ping) {
-      return toLeader(
-          new ZabMessage.PingResponse(ping.zxid(), touchedSessions.takeTouchedSessions()));
-    } else if (message instanceof ZabMessage.SyncResponse) {
-      return List.of(new ZabAction.SyncDone());
-    } else if (message instanceof ZabMessage.RevalidateResponse response) {
-      return List.of(new ZabAction.SessionRevalidated(response.sessionId(), response.valid()));
-    } else if (message instanceof ZabMessage.UpToDate) {
-      return List.of(); // Apache ZooKeeper's learners also ignore a duplicate UPTODATE
-    }
-    return List.of(
-        new ZabAction.LeaveRole(
-            "unexpected message from the leader: " + message.getClass().getSimpleName()));
+    return switch (message) {
+      case ZabMessage.Ping ping ->
+          toLeader(new ZabMessage.PingResponse(ping.zxid(), touchedSessions.takeTouchedSessions()));
+      case ZabMessage.SyncResponse _ -> List.of(new ZabAction.SyncDone());
+      case ZabMessage.RevalidateResponse response ->
+          List.of(new ZabAction.SessionRevalidated(response.sessionId(), response.valid()));
+      case ZabMessage.UpToDate _ ->
+          List.of(); // Apache ZooKeeper's learners also ignore a duplicate UPTODATE
+      default ->
+          List.of(
+              new ZabAction.LeaveRole(
+                  "unexpected message from the leader: " + message.getClass().getSimpleName()));
+    };
   }
 
   private static List<ZabAction> toLeader(ZabMessage message) {

@@ -163,28 +163,28 @@ public final class ZabLeaderRole implements ZabRole {
       return actions;
     }
     learner.lastHeardMs = nowMs;
-    if (message instanceof ZabMessage.Ack ack) {
-      onAck(learner, ack.zxid(), actions);
-    } else if (message instanceof ZabMessage.Request request) {
-      if (activation.isEstablished() && !reconfigHandler.hasResigned()) {
-        broadcast.plan(connection, request.request(), wallClockMs, nowMs, actions);
+    switch (message) {
+      case ZabMessage.Ack ack -> onAck(learner, ack.zxid(), actions);
+      case ZabMessage.Request request -> {
+        if (activation.isEstablished() && !reconfigHandler.hasResigned()) {
+          broadcast.plan(connection, request.request(), wallClockMs, nowMs, actions);
+        }
       }
-    } else if (message instanceof ZabMessage.PingResponse pingResponse) {
-      pingResponse.sessions().forEach(sessions::touch);
-    } else if (message instanceof ZabMessage.SyncRequest) {
-      broadcast.sync(connection, actions);
-    } else if (message instanceof ZabMessage.Revalidate revalidate) {
-      boolean alive =
-          broadcast.revalidate(connection, revalidate.sessionId(), revalidate.timeoutMs());
-      send(actions, connection, new ZabMessage.RevalidateResponse(revalidate.sessionId(), alive));
-    } else if (message instanceof ZabMessage.AckEpoch ackEpoch) {
-      activation.onAckEpoch(learner, ackEpoch, nowMs, actions);
-    } else {
-      String messageType = message.getClass().getSimpleName();
-      activation.drop(
-          connection,
-          "the learner sent a message that only a leader may send: " + messageType,
-          actions);
+      case ZabMessage.PingResponse pingResponse -> pingResponse.sessions().forEach(sessions::touch);
+      case ZabMessage.SyncRequest _ -> broadcast.sync(connection, actions);
+      case ZabMessage.Revalidate revalidate -> {
+        boolean alive =
+            broadcast.revalidate(connection, revalidate.sessionId(), revalidate.timeoutMs());
+        send(actions, connection, new ZabMessage.RevalidateResponse(revalidate.sessionId(), alive));
+      }
+      case ZabMessage.AckEpoch ackEpoch -> activation.onAckEpoch(learner, ackEpoch, nowMs, actions);
+      default -> {
+        String messageType = message.getClass().getSimpleName();
+        activation.drop(
+            connection,
+            "the learner sent a message that only a leader may send: " + messageType,
+            actions);
+      }
     }
     return actions;
   }

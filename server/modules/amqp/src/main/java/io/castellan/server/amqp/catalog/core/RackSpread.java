@@ -35,7 +35,7 @@ public final class RackSpread {
       Integer next =
           Collections.min(
               rest, Comparator.comparingInt(id -> used.getOrDefault(rack.apply(id), 0)));
-      rest.remove(next);
+      rest.remove(/* element */ next);
       chosen.add(next);
       used.merge(rack.apply(next), 1, Integer::sum);
     }

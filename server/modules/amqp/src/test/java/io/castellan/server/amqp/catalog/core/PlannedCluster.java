@@ -117,7 +117,9 @@ final class PlannedCluster {
   void reboot(Host host) {
     start(host);
     for (Log log : allLogs()) {
-      if (log.isr.size() > 1 && log.isr.remove((Integer) host.id) && log.leader == host.id) {
+      if (log.isr.size() > 1
+          && log.isr.remove(/* element */ (Integer) host.id)
+          && log.leader == host.id) {
         elect(log, -1);
       }
     }
@@ -198,7 +200,7 @@ final class PlannedCluster {
           log.isr.add(id);
         }
       } else if (!reaches(id, log.leader) && random.nextInt(5) == 0) {
-        log.isr.remove((Integer) id);
+        log.isr.remove(/* element */ (Integer) id);
       }
     }
     if (log.isr.size() >= Math.min(minimum, log.replicas.size())

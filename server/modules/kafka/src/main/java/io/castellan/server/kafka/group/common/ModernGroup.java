@@ -106,6 +106,7 @@ public abstract class ModernGroup<M, E> implements Group {
   /** The number of elements in the last target assignment. */
   private long assignedCount;
 
+  @SuppressWarnings("this-escape") // The constructors only store the callbacks.
   protected ModernGroup(
       String id, Schema<M, E> schema, Supplier<ClusterImage> cluster, ShardHandle shardHandle) {
     this.id = id;

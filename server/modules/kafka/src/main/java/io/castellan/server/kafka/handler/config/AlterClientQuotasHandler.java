@@ -148,7 +148,7 @@ public final class AlterClientQuotasHandler
   private static void applyIfResolvable(
       String host, Runnable apply, Consumer<KafkaAdminApiError> onError) {
     try {
-      InetAddress unused = InetAddress.getByName(host);
+      var _ = InetAddress.getByName(host);
     } catch (UnknownHostException e) {
       onError.accept(
           new KafkaAdminApiError(

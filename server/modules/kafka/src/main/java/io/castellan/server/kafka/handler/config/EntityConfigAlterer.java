@@ -91,7 +91,7 @@ final class EntityConfigAlterer {
   private static void checkSubscription(Map<String, String> after)
       throws InvalidAdminRequestException {
     try {
-      ClientMetricsSubscription unused = ClientMetricsSubscription.of(after);
+      var _ = ClientMetricsSubscription.of(after);
     } catch (ConfigException e) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));

@@ -39,7 +39,7 @@ public record PeerReportHandler(
     }
     String name = request.resources().get(0).resourceName();
     var entries = keys.stream().distinct().map(this::describe).toList();
-    var unused =
+    var _ =
         CompletableFuture.allOf(entries.toArray(CompletableFuture<?>[]::new))
             .thenApply(done -> entries.stream().map(CompletableFuture::join).toList())
             .exceptionally(whileStopping -> List.of())

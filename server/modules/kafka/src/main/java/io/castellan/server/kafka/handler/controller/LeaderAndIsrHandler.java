@@ -130,7 +130,7 @@ public final class LeaderAndIsrHandler
             .map(outcome -> outcome.error.toCompletableFuture())
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(all)
-        .whenComplete((done, ignored) -> {
+        .whenComplete((done, _) -> {
           controlPlane.onLeaderAndIsrApplied();
           responder.send(version >= FIRST_WITH_TOPIC_IDS ? byTopicId(outcomes) : byName(outcomes));
         });

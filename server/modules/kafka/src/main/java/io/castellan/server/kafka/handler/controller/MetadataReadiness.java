@@ -67,7 +67,7 @@ final class MetadataReadiness {
     }
     ClusterImage image = metadataCache.image();
     if (image.topics().isEmpty()) {
-      var unused =
+      var _ =
           topicStore
               .hasTopics()
               .thenAccept(hasTopics -> {

@@ -74,7 +74,7 @@ public final class StopReplicaHandler
             .map(outcome -> outcome.error.toCompletableFuture())
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(all)
-        .whenComplete((done, ignored) ->
+        .whenComplete((done, _) ->
             responder.send(
                 new StopReplica.Response(
                     ErrorCode.NONE.code(),

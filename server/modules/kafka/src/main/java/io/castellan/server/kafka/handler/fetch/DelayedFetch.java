@@ -232,7 +232,7 @@ final class DelayedFetch {
     }
     context.closeHooks().addInputClosedHook(onInputClosed);
     if (downloads != null) {
-      var unused = downloads.retry().thenRun(newTrigger::wake);
+      var _ = downloads.retry().thenRun(newTrigger::wake);
     }
   }
 

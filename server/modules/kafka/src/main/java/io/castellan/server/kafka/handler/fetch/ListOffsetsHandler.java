@@ -80,7 +80,7 @@ public final class ListOffsetsHandler
       responder.send(response);
       return;
     }
-    var unused =
+    var _ =
         allOf(
                 diskLookups.entrySet().stream()
                     .map(dir ->
@@ -235,7 +235,7 @@ public final class ListOffsetsHandler
       }
       if (!lookup.isDone()) {
         remoteSearches.increment();
-        var unused = lookup.whenComplete((offset, failure) -> remoteSearches.decrement());
+        var _ = lookup.whenComplete((offset, failure) -> remoteSearches.decrement());
       }
       return lookup
           .thenApply(offset -> result(context.version(), requested, view, isolation, offset))

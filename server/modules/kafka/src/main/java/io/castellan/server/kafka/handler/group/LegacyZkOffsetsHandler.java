@@ -115,7 +115,7 @@ final class LegacyZkOffsetsHandler {
     if (image.partition(topic, requested.partitionIndex()) == null) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
-    if (offsets == LegacyZkOffsetStorage.NONE) {
+    if (LegacyZkOffsetStorage.NONE.equals(offsets)) {
       return ErrorCode.UNSUPPORTED_VERSION;
     }
     String metadata = requested.committedMetadata();
@@ -156,7 +156,7 @@ final class LegacyZkOffsetsHandler {
                     : authorizationError);
         if (authorizationError == ErrorCode.NONE
             && LegacyZkOffsetStorage.isValidGroup(request.groupId())
-            && (offsets == LegacyZkOffsetStorage.NONE
+            && (LegacyZkOffsetStorage.NONE.equals(offsets)
                 || image.partition(topic.name(), partition) != null)) {
           pending.add();
           offsets.fetch(

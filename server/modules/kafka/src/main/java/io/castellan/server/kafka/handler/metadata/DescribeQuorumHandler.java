@@ -59,7 +59,7 @@ public final class DescribeQuorumHandler
               "Only partition 0 of " + METADATA_TOPIC + " can be described."));
     } else {
       boolean withNodes = context.version() >= FIRST_VERSION_WITH_NODES;
-      var unused =
+      var _ =
           quorum
               .describe()
               .thenAccept(state ->

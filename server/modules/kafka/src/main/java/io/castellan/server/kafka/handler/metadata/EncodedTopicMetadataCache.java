@@ -174,6 +174,7 @@ final class EncodedTopicMetadataCache {
      * brokers change, or when topic deletions leave the cache with more topics than the cluster
      * has.
      */
+    @SuppressWarnings("ReferenceEquality") // An image shares what has not changed.
     boolean isValidFor(ClusterImage image) {
       return brokers == image.brokers() && encodedTopics.size() <= image.topics().size();
     }
@@ -199,6 +200,7 @@ final class EncodedTopicMetadataCache {
     }
 
     /** Writes the entries of all topics, as one shared buffer. */
+    @SuppressWarnings("ReferenceEquality") // An image shares what has not changed.
     void writeAll(TopicMetadataBuilder builder, WireWriter out) {
       EncodedTopicList list = allTopics.get();
       ByteBuf shared =

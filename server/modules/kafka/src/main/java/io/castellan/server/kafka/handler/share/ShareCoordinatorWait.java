@@ -27,7 +27,7 @@ final class ShareCoordinatorWait {
     if (System.nanoTime() - deadlineNanos >= 0) {
       return false;
     }
-    var unused =
+    var _ =
         context
             .eventLoop()
             .schedule(

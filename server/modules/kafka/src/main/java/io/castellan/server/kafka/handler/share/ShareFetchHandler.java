@@ -94,7 +94,7 @@ public final class ShareFetchHandler
     ShareSessionCache.SessionResult sessionResult =
         openOrUpdateSession(member, request, acknowledgements);
     if (sessionResult.error() == ErrorCode.SHARE_SESSION_LIMIT_REACHED) {
-      var unused =
+      var _ =
           context
               .eventLoop()
               .schedule(

@@ -160,7 +160,7 @@ final class EnvelopeForwarder {
     }
     try {
       ByteBuf in = data.asByteBuf();
-      ResponseHeader unused = ResponseHeader.read(in, api.key().responseHeaderVersion(version));
+      var _ = ResponseHeader.read(in, api.key().responseHeaderVersion(version));
       return codecs.of(api.responseType(), version).read(in);
     } catch (DecodeException e) {
       return failure(

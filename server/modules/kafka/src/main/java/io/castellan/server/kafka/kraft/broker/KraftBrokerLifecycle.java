@@ -507,27 +507,27 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
     mbean.gauge(
         attribute(
             "last-applied-record-offset", "The last metadata record that this broker has applied"),
-        unused -> applied.get());
+        _ -> applied.get());
     mbean.gauge(
         attribute(
             "last-applied-record-timestamp",
             "When that record was appended, in epoch milliseconds"),
-        unused -> appliedTimestampMs);
+        _ -> appliedTimestampMs);
     mbean.gauge(
         attribute(
             "last-applied-record-lag-ms",
             "The age of that record, which grows while the broker gets or applies no metadata"),
-        unused -> Math.max(0, lane.clock().wallClockMs() - appliedTimestampMs));
+        _ -> Math.max(0, lane.clock().wallClockMs() - appliedTimestampMs));
     mbean.gauge(
         attribute(
             "metadata-load-error-count",
             "Damaged snapshots from the quorum's leader, and records that could not be replayed"),
-        unused -> stats.loadErrors.sum());
+        _ -> stats.loadErrors.sum());
     mbean.gauge(
         attribute(
             "metadata-apply-error-count",
             "Dynamic configs and roles that could not be applied, and snapshots that could not be written"),
-        unused -> stats.applyErrors.sum());
+        _ -> stats.applyErrors.sum());
   }
 
   /** The alias is the name that Strimzi's rules for jmx_exporter give. */

@@ -197,7 +197,7 @@ public final class MetadataWriter {
       // Raft refuses the batch if the leadership is lost. The image advances all the same, because
       // the caller's next steps expect its records. Nothing is reported as committed: deactivate
       // runs before any further image arrives, drops this one and fails the pending writes.
-      long unused = raft.append(epoch, batch);
+      var _ = raft.append(epoch, batch);
     }
     latest = next;
     return ErrorCode.NONE;

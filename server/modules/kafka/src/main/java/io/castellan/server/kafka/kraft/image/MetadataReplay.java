@@ -80,23 +80,27 @@ public final class MetadataReplay {
   }
 
   private void apply(MetadataRecord record) {
-    if (record instanceof BeginTransactionRecord) {
-      // Building the image now leaves only the transaction's records in the editor, so an abort can
-      // simply drop the editor.
-      image = image();
-      inTransaction = true;
-    } else if (record instanceof EndTransactionRecord) {
-      inTransaction = false;
-    } else if (record instanceof AbortTransactionRecord) {
-      inTransaction = false;
-      editor = null;
-    } else {
-      editor().replay(record);
-      // Data is deleted on this evidence, so a removal that may yet be aborted does not count.
-      if (record instanceof RemoveTopicRecord removal && !inTransaction) {
-        deletedTopics.add(removal.topicId());
-        if (deletedTopics.size() > MAX_DELETED_TOPICS) {
-          deletedTopics.remove(deletedTopics.iterator().next());
+    switch (record) {
+      case BeginTransactionRecord _ -> {
+        // Building the image now leaves only the transaction's records in the editor, so an abort
+        // can
+        // simply drop the editor.
+        image = image();
+        inTransaction = true;
+      }
+      case EndTransactionRecord _ -> inTransaction = false;
+      case AbortTransactionRecord _ -> {
+        inTransaction = false;
+        editor = null;
+      }
+      default -> {
+        editor().replay(record);
+        // Data is deleted on this evidence, so a removal that may yet be aborted does not count.
+        if (record instanceof RemoveTopicRecord removal && !inTransaction) {
+          deletedTopics.add(removal.topicId());
+          if (deletedTopics.size() > MAX_DELETED_TOPICS) {
+            deletedTopics.remove(deletedTopics.iterator().next());
+          }
         }
       }
     }

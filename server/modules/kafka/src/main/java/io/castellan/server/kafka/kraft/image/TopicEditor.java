@@ -164,7 +164,7 @@ final class TopicEditor {
       if ((name.isEmpty() || name.equals(topic.name()))
           && !removed.containsKey(topic.id())
           && topic.partitions().stream().anyMatch(old -> !change.apply(old).equals(old))) {
-        Draft unused = draft(topic.id());
+        var _ = draft(topic.id());
       }
     }
     for (Draft topic : drafts.values()) {

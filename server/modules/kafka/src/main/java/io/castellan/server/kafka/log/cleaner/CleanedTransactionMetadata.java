@@ -91,11 +91,11 @@ final class CleanedTransactionMetadata {
     return switch (marker.type()) {
       case ABORT -> {
         OngoingAbortedTxn txn = ongoingAborted.remove(batch.producerId());
-        boolean hasRetainedRecords = txn != null && txn.hasRecords;
-        if (hasRetainedRecords) {
-          onRetainedAbort.accept(txn.txn);
+        if (txn == null || !txn.hasRecords) {
+          yield true;
         }
-        yield !hasRetainedRecords;
+        onRetainedAbort.accept(txn.txn);
+        yield false;
       }
       case COMMIT -> !ongoingCommitted.remove(batch.producerId());
       case OTHER -> false;

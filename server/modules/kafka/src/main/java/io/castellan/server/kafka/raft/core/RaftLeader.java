@@ -89,14 +89,11 @@ final class RaftLeader {
   }
 
   void handle(RaftRequest request, Consumer<RaftResponse> responder) {
-    if (request instanceof Fetch fetch) {
-      onFetch(fetch, responder);
-    } else if (request instanceof RaftRequest.FetchSnapshot fetch) {
-      responder.accept(onFetchSnapshot(fetch));
-    } else if (request instanceof RaftRequest.Describe) {
-      responder.accept(node.ok(replicas.describe(highWatermark)));
-    } else {
-      voterChanges.handle(request, responder);
+    switch (request) {
+      case Fetch fetch -> onFetch(fetch, responder);
+      case RaftRequest.FetchSnapshot fetch -> responder.accept(onFetchSnapshot(fetch));
+      case RaftRequest.Describe _ -> responder.accept(node.ok(replicas.describe(highWatermark)));
+      default -> voterChanges.handle(request, responder);
     }
   }
 

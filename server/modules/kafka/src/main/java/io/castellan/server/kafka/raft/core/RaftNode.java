@@ -257,20 +257,19 @@ public final class RaftNode {
   private ErrorCode checkEpoch(RaftRequest request) {
     int epoch = state.epoch();
     boolean mayAdvance = true;
-    if (request instanceof RaftRequest.Vote vote) {
-      epoch = vote.epoch();
-    } else if (request instanceof RaftRequest.BeginEpoch begin) {
-      epoch = begin.leader().epoch();
-    } else if (request instanceof RaftRequest.EndEpoch end) {
-      epoch = end.leader().epoch();
-    } else {
-      mayAdvance = false;
-      if (request instanceof RaftRequest.Fetch fetch) {
-        epoch = fetch.epoch();
-      } else if (request instanceof RaftRequest.FetchSnapshot fetch) {
-        epoch = fetch.epoch();
-      } else if (request instanceof RaftRequest.UpdateVoter update) {
-        epoch = update.epoch();
+    switch (request) {
+      case RaftRequest.Vote vote -> epoch = vote.epoch();
+      case RaftRequest.BeginEpoch begin -> epoch = begin.leader().epoch();
+      case RaftRequest.EndEpoch end -> epoch = end.leader().epoch();
+      default -> {
+        mayAdvance = false;
+        if (request instanceof RaftRequest.Fetch fetch) {
+          epoch = fetch.epoch();
+        } else if (request instanceof RaftRequest.FetchSnapshot fetch) {
+          epoch = fetch.epoch();
+        } else if (request instanceof RaftRequest.UpdateVoter update) {
+          epoch = update.epoch();
+        }
       }
     }
     if (epoch < state.epoch()) {

@@ -46,16 +46,13 @@ final class VoterChanges {
   }
 
   void handle(RaftRequest request, Consumer<RaftResponse> responder) {
-    RaftResponse response;
-    if (request instanceof AddVoter add) {
-      response = add(add, responder);
-    } else if (request instanceof RaftRequest.RemoveVoter remove) {
-      response = remove(remove.key(), responder);
-    } else if (request instanceof RaftRequest.UpdateVoter update) {
-      response = update(update.voter());
-    } else {
-      response = node.error(ErrorCode.INVALID_REQUEST);
-    }
+    RaftResponse response =
+        switch (request) {
+          case AddVoter add -> add(add, responder);
+          case RaftRequest.RemoveVoter remove -> remove(remove.key(), responder);
+          case RaftRequest.UpdateVoter update -> update(update.voter());
+          default -> node.error(ErrorCode.INVALID_REQUEST);
+        };
     if (response != null) {
       responder.accept(response);
     }

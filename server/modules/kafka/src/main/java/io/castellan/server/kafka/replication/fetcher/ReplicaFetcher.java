@@ -226,7 +226,7 @@ final class ReplicaFetcher {
       }
     } else if (next instanceof NextReplicaFetcherStep.Await wait) {
       suspend(fetchState);
-      var unused = wait.download().whenCompleteAsync((result, failure) -> resume(fetchState), loop);
+      var _ = wait.download().whenCompleteAsync((result, failure) -> resume(fetchState), loop);
     } else if (next instanceof NextReplicaFetcherStep.BackOff) {
       backOffPartition(fetchState);
     } else {

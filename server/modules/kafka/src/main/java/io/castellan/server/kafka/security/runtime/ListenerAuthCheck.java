@@ -32,7 +32,7 @@ public final class ListenerAuthCheck {
   /** Checks a listener that this node binds. */
   public static void accepting(String listener, ListenerSecurity security) throws IOException {
     try {
-      var unused = SslPrincipalMapper.parse(security.subjectNames());
+      var _ = SslPrincipalMapper.parse(security.subjectNames());
     } catch (IllegalArgumentException e) {
       throw new ConfigException("Invalid ssl.principal.mapping.rules: " + e.getMessage());
     }
@@ -54,7 +54,7 @@ public final class ListenerAuthCheck {
       if (sasl.strimzi().validates(mechanism)) {
         ListenerSecurityFactory.strimziMechanism(listener, mechanism, sasl).close();
       } else if (mechanism.equals(GSSAPI)) {
-        var unused =
+        var _ =
             ListenerSecurityFactory.kerberosNameMapper(
                 sasl.kerberosNames(), KerberosShortNamer.localRealm());
       } else if (mechanism.equals(OAUTHBEARER)) {

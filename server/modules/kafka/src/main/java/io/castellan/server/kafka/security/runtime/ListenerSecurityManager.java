@@ -480,7 +480,7 @@ public final class ListenerSecurityManager implements AutoCloseable {
           closeSasl(securityFactory.forListener(name, next, listeners.isInternal(name)));
         }
         if (listeners.isInternal(name)) {
-          var unused = outgoing(name, next, listeners, /* logInNow= */ false);
+          var _ = outgoing(name, next, listeners, /* logInNow= */ false);
         }
       }
       if (current != null && current.tls() != null && next.tls() != null) {
@@ -504,7 +504,7 @@ public final class ListenerSecurityManager implements AutoCloseable {
 
   private void checkTlsChange(String listener, TlsSettings current, TlsSettings next) {
     if (!accepts(listener)) {
-      var unused = TlsContext.open(next);
+      var _ = TlsContext.open(next);
       return;
     }
     // A degraded listener has a stand-in certificate, whose names the right one need not keep.

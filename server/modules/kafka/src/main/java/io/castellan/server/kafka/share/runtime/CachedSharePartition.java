@@ -197,7 +197,7 @@ final class CachedSharePartition {
       onRead(handle, epoch, error, state, null);
       return;
     }
-    var unused =
+    var _ =
         ShareFetchReader.remoteStartOffset(handle.view(), config.get(), lane.clock().wallClockMs())
             .whenCompleteAsync(
                 (found, failure) ->
@@ -373,7 +373,7 @@ final class CachedSharePartition {
     }
     if (wokeAny && !recheckScheduled && !fetchWaiters.isEmpty()) {
       recheckScheduled = true;
-      var unused = lane.schedule(recheckDelayMs, () -> recheck(current, 2 * recheckDelayMs));
+      var _ = lane.schedule(recheckDelayMs, () -> recheck(current, 2 * recheckDelayMs));
     }
   }
 

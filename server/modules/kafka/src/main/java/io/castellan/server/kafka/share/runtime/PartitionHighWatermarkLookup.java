@@ -114,7 +114,7 @@ public final class PartitionHighWatermarkLookup {
                 .send(TopicCalls.listOffsets(lookups, false, 0))
                 .thenAccept(found -> collect(found, offsets))));
     CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
-        .whenComplete((unused, failure) -> callback.accept(offsets));
+        .whenComplete((_, failure) -> callback.accept(offsets));
   }
 
   private static void collect(List<Found> answers, Map<TopicPartition, Long> offsets) {

@@ -145,7 +145,7 @@ public final class SharePartitionManager implements AutoCloseable {
                 },
                 error -> {
                   if (ShareStatePersister.isUnavailable(error)) {
-                    var unused = lane(key).schedule(RELOAD_DELAY_MS, waiter::wake);
+                    var _ = lane(key).schedule(RELOAD_DELAY_MS, waiter::wake);
                   }
                   callback.accept(SharePartitionFetchResult.empty(toFetchError(error)));
                 }));
@@ -212,7 +212,7 @@ public final class SharePartitionManager implements AutoCloseable {
                 partition.topicPartition(),
                 e.toString());
           }
-          var unused = loaded.thenRun(onDone);
+          var _ = loaded.thenRun(onDone);
         });
   }
 

@@ -181,7 +181,7 @@ public final class ShareSessionCache {
     sessions.computeIfPresent(
         new SessionKey(groupId, memberId),
         (key, session) -> {
-          if (session.onDisconnect != onDisconnect) {
+          if (!onDisconnect.equals(session.onDisconnect)) {
             return session;
           }
           closed[0] = session;

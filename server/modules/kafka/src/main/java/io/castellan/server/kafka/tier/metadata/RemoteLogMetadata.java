@@ -325,7 +325,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
             "retention.bytes", "-1",
             "retention.ms", Long.toString(config.retentionMs()));
     creating = true;
-    var unused =
+    var _ =
         cluster
             .createTopic(TOPIC, config.partitions(), config.replicationFactor(), topicConfig)
             .whenCompleteAsync((created, failure) -> onCreated(failure), lane);
@@ -368,7 +368,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
     Map<Integer, PartitionReader> asked = new HashMap<>();
     wanted.forEach(each -> asked.put(each.partition(), readers.get(each.partition())));
     fetching.add(leader);
-    var unused =
+    var _ =
         client
             .fetch(leader, wanted)
             .whenComplete((fetched, failure) ->

@@ -39,7 +39,7 @@ final class RequestRetry {
       failed("the partition has no leader");
     } else if (leader != sentTo) {
       sentTo = leader;
-      var unused =
+      var _ =
           send.apply(leader)
               .whenCompleteAsync((result, failure) -> onResponse(leader, result, failure), lane);
     }

@@ -264,7 +264,7 @@ final class BrokerChannel {
           api,
           reason);
     }
-    var unused =
+    var _ =
         lane.schedule(
             RETRY_MS,
             () -> {

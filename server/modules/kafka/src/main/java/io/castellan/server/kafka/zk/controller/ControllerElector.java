@@ -109,7 +109,7 @@ public final class ControllerElector {
           } else if (result.error() == KeeperError.NO_NODE) {
             resign("/controller was deleted");
             if (lane.clock().monotonicMs() < deferUntilMs) {
-              var unused = lane.schedule(DEFER_MS, this::runIfWilling);
+              var _ = lane.schedule(DEFER_MS, this::runIfWilling);
             } else {
               runIfWilling();
             }

@@ -205,7 +205,7 @@ public final class ControllerStateMachineRunner
   }
 
   private void scheduleStallCheck(StalledOperationLogger stallLogger) {
-    var unused =
+    var _ =
         lane.schedule(
             StalledOperationLogger.CHECK_MS,
             () -> {
@@ -323,7 +323,7 @@ public final class ControllerStateMachineRunner
           "ZooKeeper has no room for partition states, so their leaders cannot be set; will retry. Raise ZooKeeper's heap or quota, or delete topics whose records are no longer needed topic={}",
           topic);
     }
-    var unused =
+    var _ =
         lane.schedule(
             NO_ROOM_RETRY_MS,
             () -> {
@@ -354,7 +354,7 @@ public final class ControllerStateMachineRunner
             + " (jute.maxbuffer), or ZooKeeper has no room. Reassign fewer partitions at a time topic={}",
         topic);
     execute(controller.onTopicTooLarge(topic));
-    var unused =
+    var _ =
         lane.schedule(
             TOO_LARGE_RETRY_MS,
             () -> {
@@ -483,7 +483,7 @@ public final class ControllerStateMachineRunner
     if (!membershipConfig.config().controller().autoRebalance()) {
       return;
     }
-    var unused =
+    var _ =
         lane.schedule(
             delayMs,
             () -> {

@@ -41,7 +41,7 @@ final class ZnodeGetChildrenThrottle {
     }
     if (pauseMs > 0) {
       paused = true;
-      var unused = lane.schedule(pauseMs, this::endPause);
+      var _ = lane.schedule(pauseMs, this::endPause);
     }
     listing.run();
   }

@@ -85,7 +85,7 @@ public final class AuthorizerZkSession implements AutoCloseable {
   public CompletableFuture<ZkAclStore> open() {
     lane.execute(() -> {
       int timeoutMs = connect.connectionTimeoutMs();
-      ScheduledTaskHandle unused =
+      ScheduledTaskHandle _ =
           lane.schedule(timeoutMs, () -> fail("no session within " + timeoutMs + " ms"));
       createChroot();
     });

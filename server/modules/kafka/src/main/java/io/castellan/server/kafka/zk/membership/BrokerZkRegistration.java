@@ -162,7 +162,7 @@ final class BrokerZkRegistration {
       return false;
     }
     registered = false;
-    znodes.delete(BrokerZnode.path(brokerId), ignored -> {});
+    znodes.delete(BrokerZnode.path(brokerId), _ -> {});
     return true;
   }
 
@@ -198,7 +198,7 @@ final class BrokerZkRegistration {
             onRegistered();
             done.accept(result.get().stat().czxid());
           } else if (ownExpiredSessions.contains(owner)) {
-            znodes.delete(path, ignored -> register(done, onFailure));
+            znodes.delete(path, _ -> register(done, onFailure));
           } else if (shouldWaitForExpiry(owner)) {
             pollTimer = lane.schedule(POLL_INTERVAL_MS, () -> checkOwner(done, onFailure));
           } else {

@@ -146,7 +146,7 @@ final class ControlledShutdownRequester {
     endAttempt();
     if (--attemptsLeft > 0) {
       log.info("Controlled shutdown is incomplete, retrying reason={}", reason);
-      var unused = lane.schedule(backoffMs, this::request);
+      var _ = lane.schedule(backoffMs, this::request);
     } else {
       log.warn("Controlled shutdown failed ({}), shutting down anyway", reason);
       finish();

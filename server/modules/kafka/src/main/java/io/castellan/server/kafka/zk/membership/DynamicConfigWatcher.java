@@ -321,8 +321,7 @@ final class DynamicConfigWatcher {
         .removeIf(seen -> {
           boolean old = seen.getValue() < cutoffMs;
           if (old) {
-            znodes.delete(
-                ConfigChangeNotificationZnode.PARENT + "/" + seen.getKey(), ignored -> {});
+            znodes.delete(ConfigChangeNotificationZnode.PARENT + "/" + seen.getKey(), _ -> {});
           }
           return old;
         });

@@ -534,7 +534,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   private void startOnLane() {
     lane.onDrained(metadataCache::publishPending);
     int timeoutMs = membershipConfig.config().zooKeeper().connectionTimeoutMs();
-    ScheduledTaskHandle unused =
+    ScheduledTaskHandle _ =
         lane.schedule(
             timeoutMs,
             () -> {
@@ -684,7 +684,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
       failStart(reason);
     } else if (!closed) {
       log.error("Broker registration failed, retrying: {}", reason);
-      ScheduledTaskHandle unused = lane.schedule(REGISTRATION_RETRY_MS, () -> register(membership));
+      ScheduledTaskHandle _ = lane.schedule(REGISTRATION_RETRY_MS, () -> register(membership));
     }
   }
 

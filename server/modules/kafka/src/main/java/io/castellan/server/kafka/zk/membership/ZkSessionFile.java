@@ -103,7 +103,7 @@ final class ZkSessionFile {
     if (writer == null) {
       writer = new BoundedWorkerPool("zk-session-file", 1, MAX_QUEUED_WRITES);
     }
-    boolean unused = writer.tryExecute(() -> write(session.toLine()));
+    boolean _ = writer.tryExecute(() -> write(session.toLine()));
   }
 
   /** Clears the stored credentials after the session has been closed. */

@@ -109,7 +109,7 @@ public final class RetryingZkClient {
         paths.get(0),
         null,
         CreateMode.PERSISTENT,
-        ignored -> createAll(paths.subList(1, paths.size()), done));
+        _ -> createAll(paths.subList(1, paths.size()), done));
   }
 
   /** Waits until reads see everything that the ensemble has committed. */

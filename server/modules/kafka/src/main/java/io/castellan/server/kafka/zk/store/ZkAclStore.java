@@ -189,6 +189,7 @@ public final class ZkAclStore implements AclStore {
                 () -> onLoadComplete(loaded)));
   }
 
+  @SuppressWarnings("ReferenceEquality") // A later load may have equal ACLs.
   private void onLoadComplete(Map<ResourcePattern, Set<KafkaAclEntry>> loaded) {
     if (loading != loaded) {
       return;
@@ -413,7 +414,7 @@ public final class ZkAclStore implements AclStore {
           false,
           result -> {
             if (result.isOk() && result.get().stat().ctimeMs() < cutoffMs) {
-              znodes.delete(path, ignored -> {});
+              znodes.delete(path, _ -> {});
             }
           });
     }

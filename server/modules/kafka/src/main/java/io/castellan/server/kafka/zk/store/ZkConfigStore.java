@@ -320,7 +320,7 @@ public final class ZkConfigStore implements ConfigStore {
         false,
         read -> {
           if (read.isOk() && isEmpty(path, read.get().data())) {
-            znodes.delete(path, read.get().stat().version(), ignored -> done.run());
+            znodes.delete(path, read.get().stat().version(), _ -> done.run());
           } else {
             done.run();
           }

@@ -215,7 +215,7 @@ public final class ZkDelegationTokenStore implements TokenStore {
           false,
           result -> {
             if (result.isOk() && result.get().stat().ctimeMs() < cutoffMs) {
-              znodes.delete(path, ignored -> {});
+              znodes.delete(path, _ -> {});
             }
           });
     }

@@ -138,17 +138,14 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
 
   private void scheduleNotification(TopicPartition topicPartition) {
     if (changed.isEmpty()) {
-      ScheduledTaskHandle unused =
+      ScheduledTaskHandle _ =
           lane.schedule(
               NOTIFICATION_DELAY_MS,
               () -> {
                 byte[] notification = PartitionListZnodeFormat.encode(changed);
                 changed.clear();
                 znodes.create(
-                    NOTIFICATION_PREFIX,
-                    notification,
-                    CreateMode.PERSISTENT_SEQUENTIAL,
-                    ignored -> {});
+                    NOTIFICATION_PREFIX, notification, CreateMode.PERSISTENT_SEQUENTIAL, _ -> {});
               });
     }
     changed.add(topicPartition);

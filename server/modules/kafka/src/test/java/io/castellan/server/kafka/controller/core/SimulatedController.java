@@ -289,7 +289,7 @@ final class SimulatedController {
     if (scheduler.injectedBug == KafkaSimulationInjectedBug.NOTIFIES_BEFORE_WRITE) {
       Map<TopicPartition, Integer> versions = new HashMap<>();
       sets.forEach(set -> versions.put(set.topicPartition(), set.version() + 1));
-      fencedWrite(() -> zooKeeper.write(sets), ignored -> {});
+      fencedWrite(() -> zooKeeper.write(sets), _ -> {});
       scheduler.schedule(0, 0, () -> execute(stateMachine.onStatesWritten(versions)));
       return;
     }

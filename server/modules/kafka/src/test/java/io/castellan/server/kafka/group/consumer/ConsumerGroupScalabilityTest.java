@@ -215,7 +215,7 @@ class ConsumerGroupScalabilityTest {
      * heartbeat every five seconds, and the heartbeats are spread evenly over that interval.
      */
     long bytesPerHeartbeatUnderChurn(int seconds) {
-      long thread = Thread.currentThread().getId();
+      long thread = Thread.currentThread().threadId();
       long before = THREADS.getThreadAllocatedBytes(thread);
       heartbeats = 0;
       for (int second = 0; second < seconds; second++) {
@@ -248,7 +248,7 @@ class ConsumerGroupScalabilityTest {
       for (int i = 0; i < HEARTBEATS; i++) {
         heartbeat(members.get(i % members.size()), true);
       }
-      long thread = Thread.currentThread().getId();
+      long thread = Thread.currentThread().threadId();
       long before = THREADS.getThreadAllocatedBytes(thread);
       for (int i = 0; i < HEARTBEATS; i++) {
         heartbeat(members.get(i % members.size()), true);

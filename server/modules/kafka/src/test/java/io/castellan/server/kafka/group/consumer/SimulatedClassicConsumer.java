@@ -188,15 +188,16 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
   }
 
   private void onJoined(ClassicJoinGroupResult response) {
-    if (response.error() == ErrorCode.MEMBER_ID_REQUIRED) {
-      id = response.memberId();
-    } else if (response.error() == ErrorCode.UNKNOWN_MEMBER_ID) {
-      onError(response.error());
-    } else if (response.error() == ErrorCode.NONE) {
-      id = response.memberId();
-      generation = response.generation();
-      assignments = response.members().isEmpty() ? Map.of() : assign(response.members());
-      sync();
+    switch (response.error()) {
+      case MEMBER_ID_REQUIRED -> id = response.memberId();
+      case UNKNOWN_MEMBER_ID -> onError(response.error());
+      case NONE -> {
+        id = response.memberId();
+        generation = response.generation();
+        assignments = response.members().isEmpty() ? Map.of() : assign(response.members());
+        sync();
+      }
+      default -> {}
     }
   }
 

@@ -264,7 +264,7 @@ class RaftNodeTest {
 
     quorum.startAll();
     quorum.sim.runFor(2000);
-    leader.run(unused -> assertTrue(node.upgrade(node.epoch(), 1, false).isOk()));
+    leader.run(_ -> assertTrue(node.upgrade(node.epoch(), 1, false).isOk()));
     quorum.sim.runFor(100);
     assertEquals(
         List.of(quorum.member(1).key, quorum.member(2).key, quorum.member(3).key),

@@ -156,7 +156,7 @@ final class SimulatedQuorum {
     private void onTimer(long dueMs) {
       if (timerMs == dueMs) {
         timerMs = RaftNode.NEVER;
-        run(unused -> {});
+        run(_ -> {});
       }
     }
 
@@ -347,7 +347,7 @@ final class SimulatedQuorum {
         response -> transmit(toId, from.id, () -> complete.accept(response));
     transmit(from.id, toId, () -> receive(from.id, member(toId), request, reply));
     if (sim.chance(faultRate)) {
-      transmit(from.id, toId, () -> receive(from.id, member(toId), request, ignored -> {}));
+      transmit(from.id, toId, () -> receive(from.id, member(toId), request, _ -> {}));
     }
   }
 

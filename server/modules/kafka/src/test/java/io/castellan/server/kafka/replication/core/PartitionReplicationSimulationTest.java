@@ -168,7 +168,7 @@ class PartitionReplicationSimulationTest {
 
     private void expireSession(SimulatedIsrReplica broker) {
       List<Integer> live = live();
-      live.remove((Integer) broker.id);
+      live.remove(/* element */ (Integer) broker.id);
       coverage.elections++;
       controller.onBrokerDown(broker.id, live);
       sendLeaderAndIsr();

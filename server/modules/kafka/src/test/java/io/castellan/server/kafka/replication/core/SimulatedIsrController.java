@@ -22,7 +22,7 @@ final class SimulatedIsrController {
   void onBrokerDown(int broker, List<Integer> live) {
     List<Integer> isr = new ArrayList<>(state.isr());
     if (isr.size() > 1) {
-      isr.remove((Integer) broker);
+      isr.remove(/* element */ (Integer) broker);
     }
     int leader = state.leader();
     if (leader == broker || leader == -1) {

@@ -67,6 +67,10 @@ class SchemaStoreTest {
 
   @Test
   void writerThatWasOvertakenDecidesAgain() {
+    checkOvertakenWriter();
+  }
+
+  private void checkOvertakenWriter() {
     assertEquals(1, register(first, "A"));
     leader.beforeAppend = () -> assertEquals(2, register(second, "BB"));
 
@@ -166,7 +170,7 @@ class SchemaStoreTest {
   @Test
   void writerThatWasOvertakenOnApacheKafkaDecidesAgain() {
     leader.isApache = true;
-    writerThatWasOvertakenDecidesAgain();
+    checkOvertakenWriter();
   }
 
   @Test

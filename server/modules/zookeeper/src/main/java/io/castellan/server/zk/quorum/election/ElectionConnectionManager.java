@@ -343,7 +343,7 @@ public final class ElectionConnectionManager implements AutoCloseable {
     connectBackDetector.clear(peer);
     unansweredSinceMs.remove(peer);
     ChannelHandlerContext previous = connections.put(peer, context);
-    if (previous != null && previous != context) {
+    if (previous != null && !previous.equals(context)) {
       previous.close();
     }
     ElectionMessage last = lastSent.get(peer);
