@@ -77,9 +77,11 @@ enum BoringSslKeyType {
 
   /**
    * Returns whether a client offers every signature scheme that BoringSSL uses with this key type.
+   *
+   * @param tls12 whether TLS 1.2 is enabled. Otherwise the JDK does not offer its schemes
    */
-  boolean areAllSchemesOfferedBy(ClientHello hello) {
+  boolean areAllSchemesOfferedBy(ClientHello hello, boolean tls12) {
     return hello.signatureSchemes().containsAll(schemes)
-        && hello.signatureSchemes().containsAll(tls12Schemes);
+        && (!tls12 || hello.signatureSchemes().containsAll(tls12Schemes));
   }
 }

@@ -102,7 +102,7 @@ record BoringSslParameters(List<String> protocols, List<String> cipherSuites, Li
           "none of BoringSSL's protocols, cipher suites or key exchange groups is enabled");
     }
     for (BoringSslKeyType type : BoringSslKeyType.values()) {
-      if (!type.areAllSchemesOfferedBy(jdkHello)) {
+      if (!type.areAllSchemesOfferedBy(jdkHello, protocols.contains(TLS_1_2))) {
         throw new BoringSslUnusableException(
             "jdk.tls.disabledAlgorithms restricts the signature schemes of " + type + " keys");
       }
