@@ -119,7 +119,7 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- The multi-producer queues behind lanes. -->
+      <!-- The multi-producer queues behind lanes. Only the atomic ones are used: Java warns of the others' sun.misc.Unsafe. -->
       <dependency>
         <groupId>org.jctools</groupId>
         <artifactId>jctools-core</artifactId>

@@ -212,6 +212,7 @@
             <manifestEntries>
               <!-- Lets Netty allocate direct buffers without zeroing them, so unused pages take no memory. -->
               <Add-Opens>java.base/java.nio</Add-Opens>
+              <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
             </manifestEntries>
           </archive>
         </configuration>
@@ -504,6 +505,7 @@
                     </manifest>
                     <manifestEntries>
                       <Add-Opens>java.base/java.nio</Add-Opens>
+                      <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                     </manifestEntries>
                   </archive>
                 </configuration>

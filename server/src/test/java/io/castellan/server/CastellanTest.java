@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests Castellan's main program by running it in a separate process. */
 @Tag("slow")
 class CastellanTest {
+  private static final String NATIVE_ACCESS = "--enable-native-access=ALL-UNNAMED";
   private static final int TIMEOUT_SECONDS = 60;
 
   @TempDir Path directory;
@@ -77,6 +78,7 @@ class CastellanTest {
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",
+            NATIVE_ACCESS,
             "-Djdk.net.hosts.file=" + hosts,
             "-cp",
             System.getProperty("java.class.path"),
@@ -225,7 +227,7 @@ class CastellanTest {
             directory.resolve("zoo.cfg"), "clientPort=0\ndataDir=%s\n".formatted(directory));
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", NATIVE_ACCESS));
     command.addAll(List.of(options));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     command.addAll(List.of(Castellan.class.getName(), "run", "--zoo-cfg", zooCfg.toString()));
@@ -462,6 +464,7 @@ class CastellanTest {
         List.of(
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",
+            NATIVE_ACCESS,
             "-Xlog:class+load:file=" + directory.resolve("classes") + ":none",
             "-cp",
             classPath,

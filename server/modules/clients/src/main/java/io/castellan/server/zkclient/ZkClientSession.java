@@ -19,7 +19,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jctools.queues.MpscUnboundedArrayQueue;
+import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,8 +51,8 @@ final class ZkClientSession {
   private final Chroot chroot;
   private final EventLoop loop;
   private final ZkConnector connector;
-  private final MpscUnboundedArrayQueue<PendingZkRequest<?>> submissions =
-      new MpscUnboundedArrayQueue<>(CHUNK);
+  private final MpscUnboundedAtomicArrayQueue<PendingZkRequest<?>> submissions =
+      new MpscUnboundedAtomicArrayQueue<>(CHUNK);
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private final CountDownLatch closedLatch = new CountDownLatch(1);
   private final ConcurrentSummaryMetric latencyMicros = new ConcurrentSummaryMetric();

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
-import org.jctools.queues.MpscUnboundedArrayQueue;
+import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,8 +63,8 @@ public final class Lane implements Executor, Watchdog.Worker, AutoCloseable {
   private final int capacity;
   private final Clock clock;
   private final BiConsumer<Lane, Throwable> onFailure;
-  private final MpscUnboundedArrayQueue<Runnable> queue =
-      new MpscUnboundedArrayQueue<>(QUEUE_CHUNK_SIZE);
+  private final MpscUnboundedAtomicArrayQueue<Runnable> queue =
+      new MpscUnboundedAtomicArrayQueue<>(QUEUE_CHUNK_SIZE);
   private final PriorityQueue<ScheduledTaskHandle> timers =
       new PriorityQueue<>(ScheduledTaskHandle::compareTo);
   private final List<Runnable> drainedHooks = new ArrayList<>();

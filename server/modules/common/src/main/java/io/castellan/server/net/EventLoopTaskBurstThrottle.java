@@ -5,7 +5,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jctools.queues.MpscUnboundedArrayQueue;
+import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 
 /**
  * Runs tasks on an event loop in order, in batches, between which the loop polls its sockets. This
@@ -27,7 +27,8 @@ public final class EventLoopTaskBurstThrottle implements Executor {
   private static final int CHUNK = 256;
 
   private final EventLoop loop;
-  private final MpscUnboundedArrayQueue<Runnable> tasks = new MpscUnboundedArrayQueue<>(CHUNK);
+  private final MpscUnboundedAtomicArrayQueue<Runnable> tasks =
+      new MpscUnboundedAtomicArrayQueue<>(CHUNK);
   private final AtomicBoolean scheduled = new AtomicBoolean();
 
   /** Creates an executor that runs its tasks on {@code loop}. */

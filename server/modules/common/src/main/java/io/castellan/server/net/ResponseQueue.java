@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
-import org.jctools.queues.unpadded.MpscUnboundedUnpaddedArrayQueue;
+import org.jctools.queues.atomic.unpadded.MpscUnboundedAtomicUnpaddedArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,8 +75,8 @@ public final class ResponseQueue {
   private final ArrayDeque<Slot> slots = new ArrayDeque<>(2);
 
   /** Unpadded, because cache line padding would add over 500 bytes to every connection. */
-  private final MpscUnboundedUnpaddedArrayQueue<Object> arrivals =
-      new MpscUnboundedUnpaddedArrayQueue<>(CHUNK);
+  private final MpscUnboundedAtomicUnpaddedArrayQueue<Object> arrivals =
+      new MpscUnboundedAtomicUnpaddedArrayQueue<>(CHUNK);
 
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private Predicate<Object> isBulk = message -> false;

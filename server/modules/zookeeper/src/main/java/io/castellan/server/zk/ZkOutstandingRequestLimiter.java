@@ -4,7 +4,7 @@ import io.castellan.server.heap.StateBudget;
 import io.castellan.server.net.ResponseQueue;
 import io.castellan.server.zk.request.ZkOutstandingRequestCounter;
 import io.netty.channel.EventLoop;
-import org.jctools.queues.MpscUnboundedArrayQueue;
+import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 
 /**
  * Applies backpressure when the number or total size of outstanding requests exceeds the
@@ -31,8 +31,8 @@ final class ZkOutstandingRequestLimiter {
   private final ZkOutstandingRequestCounter outstanding;
   private final int maxCount;
   private final StateBudget budget;
-  private final MpscUnboundedArrayQueue<PausedConnection> paused =
-      new MpscUnboundedArrayQueue<>(QUEUE_CHUNK_SIZE);
+  private final MpscUnboundedAtomicArrayQueue<PausedConnection> paused =
+      new MpscUnboundedAtomicArrayQueue<>(QUEUE_CHUNK_SIZE);
 
   private record PausedConnection(ResponseQueue queue, EventLoop loop) {}
 
