@@ -166,8 +166,12 @@ start_command() {
 # The clients of these releases cannot log in with SASL on today's Java; see SubjectAgent.java.
 add_agent() {
   [[ $release == kafka-[12].* ]] || return 0
-  find_build >&2 </dev/null
-  local agent=${castellan_jar%/*}/castellan-agent.jar
+  local agent=$CASTELLAN_HOME/lib/castellan-agent.jar
+  if ! is_release; then
+    load_checkout
+    find_dist || return 0
+    agent=$castellan_cache/castellan-agent.jar
+  fi
   # The JVM takes what follows an equals sign for the agent's options.
   [[ ! -f $agent || $agent == *=* ]] || java_command+=("-javaagent:$agent")
 }

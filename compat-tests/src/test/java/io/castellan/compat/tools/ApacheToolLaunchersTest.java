@@ -1,5 +1,6 @@
 package io.castellan.compat.tools;
 
+import static io.castellan.compat.harness.JavaCommandBuilder.LIGHTWEIGHT_OPTIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +9,7 @@ import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.SingleBroker;
+import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,6 +70,39 @@ class ApacheToolLaunchersTest {
 
       assertEquals(List.of("old", "new"), run("", consume + zooKeeper).lines());
       assertEquals(List.of("old", "new"), run("", consume + broker).lines());
+    }
+  }
+
+  @Test
+  void toolOfAnOldReleaseLogsInWithSasl() throws Exception {
+    String login = "org.apache.kafka.common.security.plain.PlainLoginModule required ";
+    String address = "127.0.0.1:" + FreePorts.free();
+    int port = FreePorts.free();
+    String listeners = "listeners=PLAINTEXT://127.0.0.1:" + port + ",SASL_PLAINTEXT://" + address;
+    List<String> config =
+        List.of(
+            listeners,
+            "advertised." + listeners,
+            "sasl.enabled.mechanisms=PLAIN",
+            "listener.name.sasl_plaintext.plain.sasl.jaas.config=" + login + "user_alice=secret;");
+    Path client =
+        Files.write(
+            dir.resolve("sasl.properties"),
+            List.of(
+                "security.protocol=SASL_PLAINTEXT",
+                "sasl.mechanism=PLAIN",
+                "sasl.jaas.config=" + login + "username=alice password=secret;"));
+    Path data = Files.createDirectory(dir.resolve("sasl"));
+    try (var _ =
+        SingleBroker.castellan(data, FreePorts.free(), port, config, LIGHTWEIGHT_OPTIONS)) {
+      // Only Kafka 2.7.2 has --force.
+      CliToolResult result =
+          run(
+              "",
+              "kafka-topics.sh --force --create --topic t --bootstrap-server %s --command-config %s"
+                  .formatted(address, client));
+
+      assertEquals(List.of("Created topic t."), result.lines(), result::toString);
     }
   }
 
