@@ -271,7 +271,11 @@ class AmqpBrowserTest {
 
   private static HeadlessBrowser openConnection() {
     browser.click("Connections").expect("billing worker");
-    return browser.open(browser.evaluate("document.querySelector('tbody a').href"));
+    // Another test's shovel may have connections too.
+    return browser.open(
+        browser.evaluate(
+            "[...document.querySelectorAll('tbody tr')]"
+                + ".find(row => row.textContent.includes('billing worker')).querySelector('a').href"));
   }
 
   private static Connection connect() throws Exception {
