@@ -153,8 +153,12 @@ class DebianPackageTest {
         .with(
             """
             unit=/lib/systemd/system/rabbitmq-server.service
-            install_package() { dpkg --force-depends -i /castellan.deb >/dev/null; }
+            install_package() {
+              dpkg --force-depends -i /castellan.deb >/dev/null
+              echo 'JAVA_HOME=%s' >>/etc/default/castellan
+            }
             """
+                    .formatted(System.getProperty("java.home"))
                 + commands)
         .output();
   }

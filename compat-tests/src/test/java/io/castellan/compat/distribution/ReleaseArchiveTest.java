@@ -59,6 +59,7 @@ class ReleaseArchiveTest {
       }
     }
     assertTrue(shipped.remove("castellan-entry-points"));
+    assertTrue(shipped.remove("castellan-agent"));
     Set<String> listed = new TreeSet<>(Set.of("castellan-server"));
     COORDINATES
         .matcher(Files.readString(home.resolve("THIRD-PARTY-NOTICES")))
@@ -142,7 +143,8 @@ class ReleaseArchiveTest {
     Files.writeString(directory.resolve("tool.lock"), "jar 0 0 com.example:tool:1\n");
 
     ExternalCommand.Result result =
-        ExternalCommand.of(java(".", project + "/server/src/dist/licenses/GatherLicenses.java"))
+        ExternalCommand.of(
+                java(project + "/server/target/build-classes", "io.castellan.dist.GatherLicenses"))
             .with(table.toString(), ".", project + "/server/target", ".")
             .run();
 

@@ -229,7 +229,7 @@ class ReleaseScriptFileLocationsTest {
   }
 
   private Path classArchive() throws IOException {
-    String flag = "-XX:SharedArchiveFile=";
+    String flag = "-XX:AOTCache=";
     return release.arguments().stream()
         .filter(word -> word.startsWith(flag))
         .map(word -> Path.of(word.substring(flag.length())))

@@ -140,10 +140,8 @@ class ToolJvmOptionsTest {
 
     release.succeed("castellan", "consume", "t");
 
-    assertTrue(
-        release
-            .arguments()
-            .containsAll(List.of("-Xshare:auto", "-XX:TieredStopAtLevel=4", "consume", "t")));
+    assertTrue(release.arguments().containsAll(List.of("-XX:TieredStopAtLevel=4", "consume", "t")));
+    assertTrue(release.arguments().stream().anyMatch(word -> word.startsWith("-XX:AOTCache=")));
   }
 
   @Test
