@@ -95,11 +95,12 @@ final class QuorumDescriber implements MetadataQuorumDescriber {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // A later call has a future of its own.
   public CompletableFuture<Optional<QuorumState>> describe() {
     CompletableFuture<Optional<QuorumState>> result = new CompletableFuture<>();
     CompletableFuture<Optional<QuorumState>> shared =
         latest.updateAndGet(previous -> previous.isDone() ? result : previous);
-    if (result.equals(shared)) {
+    if (shared == result) {
       var timeout =
           transport
               .eventLoops()

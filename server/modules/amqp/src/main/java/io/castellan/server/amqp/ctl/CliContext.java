@@ -79,6 +79,7 @@ record CliContext(
     return line.strip();
   }
 
+  @SuppressWarnings("SystemConsoleNull") // Since Java 25, it is null again without a terminal.
   private @Nullable String readSecretLine() throws IOException {
     Console terminal = System.console();
     if (terminal == null || !terminal.isTerminal()) {

@@ -97,8 +97,9 @@ public final class PrometheusEndpoint implements AutoCloseable {
   }
 
   /** Lets the body be garbage collected between scrapes. */
+  @SuppressWarnings("ReferenceEquality") // A later scrape has a future of its own.
   private synchronized void release(CompletableFuture<PrometheusScrapeBody> response) {
-    if (response.equals(pendingResponse)) {
+    if (pendingResponse == response) {
       pendingResponse = null;
     }
   }

@@ -138,8 +138,8 @@ final class RequestLog<R extends Record> implements KafkaRequestResponder<R> {
   private void write(JsonGenerator json, @Nullable Object value) throws IOException {
     fields++;
     switch (value) {
-      case String _, Uuid _ -> json.writeString(value.toString());
-      case Number _, Boolean _ -> json.writeRawValue(value.toString());
+      case String _, Uuid _ -> json.writeString(String.valueOf(value));
+      case Number _, Boolean _ -> json.writeRawValue(String.valueOf(value));
       case List<?> list -> {
         json.writeStartArray();
         for (int i = 0; i < list.size() && fields < MAX_FIELDS; i++) {

@@ -50,7 +50,8 @@ final class AdminServerJsonWriter {
         out.writeEndArray();
       }
       case Boolean bool -> out.writeBoolean(bool);
-      case Double _, Float _ -> out.writeNumber(((Number) value).doubleValue());
+      case Double number -> out.writeNumber(number);
+      case Float number -> out.writeNumber(number.doubleValue());
       case Number number -> out.writeNumber(number.longValue());
       case null -> out.writeNull();
       default -> out.writeString(value.toString());

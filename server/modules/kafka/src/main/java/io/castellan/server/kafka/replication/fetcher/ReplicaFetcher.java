@@ -217,21 +217,24 @@ final class ReplicaFetcher {
   }
 
   private void applyNextAction(PartitionFetchState fetchState, NextReplicaFetcherStep next) {
-    if (next instanceof NextReplicaFetcherStep.SendRequest request) {
-      fetchState.setPendingRequest(request, fetchCount + 1);
-      if (fetchState.pendingFetch() != null) {
-        addToSession(fetchState);
-      } else {
-        queueOffsetLookup(fetchState);
+    switch (next) {
+      case NextReplicaFetcherStep.SendRequest request -> {
+        fetchState.setPendingRequest(request, fetchCount + 1);
+        if (fetchState.pendingFetch() != null) {
+          addToSession(fetchState);
+        } else {
+          queueOffsetLookup(fetchState);
+        }
       }
-    } else if (next instanceof NextReplicaFetcherStep.Await wait) {
-      suspend(fetchState);
-      var _ = wait.download().whenCompleteAsync((result, failure) -> resume(fetchState), loop);
-    } else if (next instanceof NextReplicaFetcherStep.BackOff) {
-      backOffPartition(fetchState);
-    } else {
-      partitions.remove(fetchState.partition().topicPartition());
-      session.remove(fetchState.partition().topicPartition());
+      case NextReplicaFetcherStep.Await wait -> {
+        suspend(fetchState);
+        var _ = wait.download().whenCompleteAsync((result, failure) -> resume(fetchState), loop);
+      }
+      case NextReplicaFetcherStep.BackOff _ -> backOffPartition(fetchState);
+      case NextReplicaFetcherStep.Stop _ -> {
+        partitions.remove(fetchState.partition().topicPartition());
+        session.remove(fetchState.partition().topicPartition());
+      }
     }
   }
 
