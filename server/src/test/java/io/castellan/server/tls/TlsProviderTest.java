@@ -191,6 +191,7 @@ class TlsProviderTest {
           rsa  | '' | p256 | enabled.protocols=TLSv1.2 | true | anonymous TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384
           p256 | enabled.protocols=TLSv1.2,TLSv1.1,TLSv1 | p256 | '' | true | anonymous TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
           rsa  | cipher.suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384 | p256 | '' | true | anonymous TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256
+          rsa  | cipher.suites=TLS_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384 | p256 | '' | false | anonymous TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384
           rsa  | client.auth=required | p256 | '' | false | CN=p256 TLSv1.3
           p256 | client.auth=required | rsa | enabled.protocols=TLSv1.2 | false | CN=rsa TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
           rsa  | client.auth=required | stranger | '' | false | failed
@@ -238,6 +239,18 @@ class TlsProviderTest {
           """)
   void logsWhyJdkIsUsed(String keyStore, String config, String reason) {
     assertUsesJdk(settings(keyStore, config), reason);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "TLS_RSA_WITH_AES_128_GCM_SHA256, TLS_RSA_WITH",
+    "TLS_NOPE, unknown cipher suite TLS_NOPE"
+  })
+  void listWithoutAUsableSuiteIsRefused(String suite, String reason) {
+    String refusal =
+        assertThrows(ConfigException.class, () -> preferBoringSsl("rsa", "cipher.suites=" + suite))
+            .toString();
+    assertTrue(refusal.contains(reason), refusal);
   }
 
   @Test

@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -180,7 +181,30 @@ public final class TlsContext {
   private void checkProtocolsAndCiphers(SSLContext context) {
     SSLParameters supported = context.getSupportedSSLParameters();
     check("protocol", settings.protocols(), List.of(supported.getProtocols()));
-    check("cipher suite", settings.cipherSuites(), List.of(supported.getCipherSuites()));
+    List<String> usable = List.of(supported.getCipherSuites());
+    List<String> suites = new ArrayList<>(settings.cipherSuites());
+    List<String> disabled =
+        suites.stream()
+            .filter(suite -> !usable.contains(suite) && isKnown(context, suite))
+            .toList();
+    suites.removeAll(disabled);
+    check("cipher suite", suites, usable);
+    // A newer Java disables more, which must not stop a server that has other suites.
+    if (!disabled.isEmpty()) {
+      log.warn(
+          "Java's jdk.tls.disabledAlgorithms disables configured cipher suites key={} suites={}",
+          settings.keys().key(),
+          disabled);
+    }
+  }
+
+  private static boolean isKnown(SSLContext context, String suite) {
+    try {
+      context.createSSLEngine().setEnabledCipherSuites(new String[] {suite});
+      return true;
+    } catch (IllegalArgumentException _) {
+      return false;
+    }
   }
 
   private void check(String kind, List<String> configured, List<String> supported) {
