@@ -219,7 +219,7 @@
                     <goal>test</goal>
                   </goals>
                   <properties>
-                    <spring-boot.version>4.2.1</spring-boot.version>
+                    <spring-boot.version>3.5.16</spring-boot.version>
                   </properties>
                 </configuration>
               </execution>
