@@ -290,7 +290,7 @@ class LocalClusterScriptTest {
     @Override
     public void close() {
       script.descendants().forEach(ProcessHandle::destroyForcibly);
-      script.destroyForcibly();
+      script.destroyForcibly().onExit().join();
       if (Thread.currentThread() != shutdownHook) {
         Runtime.getRuntime().removeShutdownHook(shutdownHook);
       }
