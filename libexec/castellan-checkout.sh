@@ -58,7 +58,7 @@ run_maven() {
   local mvn log=$castellan_target/build.log
   mvn=$(command -v mvn || true)
   if [ -z "$mvn" ]; then
-    say "cannot build: mvn is not on the PATH. Install Maven"
+    say "cannot build: mvn is not on the PATH. Install Maven 3.10 or later"
     return 1
   fi
   say "building Castellan. This takes about a minute, or longer if Maven must download dependencies. Log: $log"

@@ -37,14 +37,17 @@ image_zookeeper_heap() {
   done
 }
 
-# Prints the options that this JVM can start with. Many images have Java 8 or 11, and Confluent's have agents in /usr/share/java.
+# Prints the options that this JVM can start with. Many images have Java 8, 11 or 17, and Confluent's have agents in /usr/share/java.
 image_usable_options() {
   local word jar
   for word; do
     case $word in
       -XX:[+-]UseConcMarkSweepGC | -XX:[+-]UseParNewGC | -XX:*CMS* | -XX:*PermSize=* | -XX:[+-]AggressiveOpts | \
         -XX:[+-]UseCGroupMemoryLimitForHeap | -XX:[+-]PrintGC*Stamps | -XX:[+-]PrintGCApplication* | -XX:[+-]PrintGCCause | \
-        -XX:[+-]PrintTenuringDistribution | -XX:[+-]PrintHeapAtGC | -XX:*GCLogFile*)
+        -XX:[+-]PrintTenuringDistribution | -XX:[+-]PrintHeapAtGC | -XX:*GCLogFile* | -XX:[+-]UseParallelOldGC | \
+        -XX:*BiasedLocking* | -XX:*RAMFraction=* | -XX:OldSize=* | -XX:[+-]ScavengeBeforeFullGC | -XX:[+-]UseCounterDecay | \
+        -XX:G1ConcRefinement*Zone=* | -XX:G1RSet*RegionEntries=* | -XX:[+-]UseContainerCpuShares | \
+        -XX:[+-]PreferContainerQuotaForCPUCount | -XX:[+-]UseHugeTLBFS | -XX:[+-]UseSHM | -Djava.security.manager=allow)
         say "$word is ignored, because Java no longer has it"
         continue
         ;;

@@ -33,6 +33,7 @@ adopt_jvm_options() {
       # The scripts split the user's options at white space, so such a word is their own.
       *[[:space:]]* | -Dcastellan.daemon.* | -Dcastellan.archiver.* | -XX:SharedArchiveFile=*/classes-* | -XX:AOTCache=*/classes-*) ;;
       -Dcastellan.version=* | -Dcastellan.readyFile=* | -Dcastellan.log.file=* | -Dcastellan.sample.dir=*) ;;
+      -XX:PerfDataSamplingInterval=1000) ;; # The scripts of 0.5 gave it to Java 17.
       *) [[ $own == *" $1 "* ]] || adopted_options+=("$1") ;;
     esac
     shift

@@ -189,7 +189,7 @@ class ImageLayoutTest {
             KRAFT
                 + """
                 export KAFKA_OPTS=-javaagent:/usr/share/java/cp-base-new/none.jar=1:a.yml JVMFLAGS=-XX:+PrintGCDateStamps
-                KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseConcMarkSweepGC -XX:MaxPermSize=1m' castellan-entrypoint
+                KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseConcMarkSweepGC -XX:MaxPermSize=1m -XX:-UseBiasedLocking -XX:MaxRAMFraction=2' castellan-entrypoint
                 """);
 
     assertTrue(output.contains("-XX:+UseConcMarkSweepGC is ignored"), output);

@@ -251,6 +251,18 @@ class DaemonCommandsTest {
   }
 
   @Test
+  void restartDropsAnOptionThatTheLastReleaseGaveToJava17() throws Exception {
+    String option = "-XX:PerfDataSamplingInterval=1000";
+    write(dir.resolve("java.env"), "SERVER_JVMFLAGS=" + option + "\n");
+    release.startDaemon("zkServer.sh", "start", first);
+    assertTrue(release.arguments().contains(option));
+
+    release.startDaemon("castellan", "restart", "--zoo-cfg", first);
+
+    assertFalse(release.arguments().contains(option));
+  }
+
+  @Test
   void restartOutlivesTheDaemonsWorkingDirectory() throws Exception {
     Path work = Files.createDirectory(dir.resolve("work"));
     release.startDaemon(
