@@ -83,8 +83,7 @@ public final class MetadataReplay {
     switch (record) {
       case BeginTransactionRecord _ -> {
         // Building the image now leaves only the transaction's records in the editor, so an abort
-        // can
-        // simply drop the editor.
+        // can simply drop the editor.
         image = image();
         inTransaction = true;
       }
