@@ -163,7 +163,7 @@ start_command() {
   [ "$java_major" -gt "$newest_known_java" ] || java_command+=(--sun-misc-unsafe-memory-access=allow)
 }
 
-# The clients of these releases cannot log in with SASL on today's Java; see SubjectAgent.java.
+# The clients of these releases cannot log in with SASL since Java 24; see SubjectAgent.java.
 add_agent() {
   [[ $release == kafka-[12].* ]] || return 0
   local agent=$CASTELLAN_HOME/lib/castellan-agent.jar
