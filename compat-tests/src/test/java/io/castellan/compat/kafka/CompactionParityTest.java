@@ -49,6 +49,10 @@ class CompactionParityTest {
   private static final ApacheCliToolRunner CLIENT =
       ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
 
+  /** Releases before 3.9.1 drop the last batch of a pass if it has no records left. */
+  private static final BiFunction<Path, List<String>, SingleBroker> APACHE =
+      (path, lines) -> SingleBroker.apache(ApacheRelease.KAFKA_3_9_2, path, lines);
+
   /** Broker config that gives every topic small segments and compacts them immediately. */
   private static final List<String> COMPACTION_CONFIG =
       List.of(
@@ -64,7 +68,7 @@ class CompactionParityTest {
 
   @Test
   void compactionResultMatchesApacheKafka(@TempDir Path root) throws Exception {
-    String seed = Long.toString(System.nanoTime());
+    String seed = Long.toString(Long.getLong("castellan.seed", System.nanoTime()));
     Path original = Files.createDirectory(root.resolve("original"));
     try (SingleBroker apache =
         SingleBroker.apache(
@@ -72,22 +76,20 @@ class CompactionParityTest {
       run(apache, seed);
     }
     List<String> before = dump(partition(original));
-    Path apacheDir = copy(original, root.resolve("apache"));
-    Path castellanDir = copy(original, root.resolve("castellan"));
-    // Releases before 3.9.1 drop the last batch of a pass if it has no records left.
-    List<List<String>> expected =
-        compactTwice(
-            (path, lines) -> SingleBroker.apache(ApacheRelease.KAFKA_3_9_2, path, lines),
-            apacheDir);
-    List<List<String>> actual = compactTwice(SingleBroker::castellan, castellanDir);
-    assertIterableEquals(expected.get(0), actual.get(0), "first pass, seed " + seed);
-    assertIterableEquals(expected.get(1), actual.get(1), "second pass, seed " + seed);
-    assertTrue(actual.get(0).size() < before.size() / 2, "most records were removed, seed " + seed);
-    List<String> tombstones = tombstonesWithDeleteHorizon(actual.get(0));
+    Path once = copy(original, root.resolve("castellan"));
+    List<String> first = compact(SingleBroker::castellan, once, false);
+    assertIterableEquals(compact(APACHE, original, false), first, "first pass, seed " + seed);
+    // The second pass starts from one directory too. A recompressed batch may differ by a few bytes
+    // between the servers, as its delete horizon does, and sizes decide which segments are merged.
+    Path twice = copy(once, root.resolve("castellan-again"));
+    List<String> second = compact(SingleBroker::castellan, twice, true);
+    assertIterableEquals(compact(APACHE, once, true), second, "second pass, seed " + seed);
+    assertTrue(first.size() < before.size() / 2, "most records were removed, seed " + seed);
+    List<String> tombstones = tombstonesWithDeleteHorizon(first);
     assertFalse(tombstones.isEmpty(), "the first pass kept tombstones, seed " + seed);
     assertEquals(
         List.of(),
-        tombstones.stream().filter(actual.get(1)::contains).toList(),
+        tombstones.stream().filter(second::contains).toList(),
         "tombstones left after the second pass, seed " + seed);
   }
 
@@ -182,22 +184,22 @@ class CompactionParityTest {
   }
 
   /**
-   * Compacts the log twice and returns its contents after each cleaner pass. By the second pass,
-   * every batch's delete horizon has expired.
+   * Returns the log's contents after one cleaner pass.
+   *
+   * @param roll whether to roll the active segment first, so that a compacted log is dirty again
    */
-  private static List<List<String>> compactTwice(
-      BiFunction<Path, List<String>, SingleBroker> start, Path directory) throws Exception {
-    List<List<String>> remaining = new ArrayList<>();
+  private static List<String> compact(
+      BiFunction<Path, List<String>, SingleBroker> start, Path directory, boolean roll)
+      throws Exception {
     Path partition = partition(directory);
     try (SingleBroker servers =
         start.apply(directory, List.of("log.cleaner.backoff.ms=100", TRANSACTION_PARTITIONS))) {
+      if (roll) {
+        run(servers, "roll");
+      }
       awaitCompaction(partition);
-      remaining.add(dump(partition));
-      run(servers, "roll");
-      awaitCompaction(partition);
-      remaining.add(dump(partition));
+      return dump(partition);
     }
-    return remaining;
   }
 
   private static void run(SingleBroker servers, String command) throws Exception {
