@@ -38,7 +38,7 @@ class GuideTest {
   static void install(@TempDir Path shared) throws Exception {
     assumeTrue(GuideMachine.isPossible(), "Namespaces need root");
     UnpackedReleaseArchive archive = new UnpackedReleaseArchive(shared);
-    archive.skipClassArchive();
+    archive.skipClassArchives();
     // The machines cannot download anything.
     archive.run("castellan", "tools", "install", "--system", "kafka-4.4.0", "zookeeper-3.9.6");
     installation = archive.home();

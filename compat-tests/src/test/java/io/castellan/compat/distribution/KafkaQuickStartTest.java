@@ -157,7 +157,7 @@ class KafkaQuickStartTest {
 
   private UnpackedReleaseArchive unpack() throws Exception {
     UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory);
-    archive.skipClassArchive();
+    archive.skipClassArchives();
     int controllerPort = FreePorts.free();
     try (Stream<Path> files = Files.walk(archive.home().resolve("config"))) {
       for (Path file : files.filter(file -> file.toString().endsWith(".properties")).toList()) {

@@ -214,6 +214,21 @@ class ReleaseArchiveTest {
       assertTrue(log.contains("Castellan has shut down"), log);
       archive.run("castellan", "version");
       assertEquals(1, UnpackedReleaseArchive.list(cache, "*.jsa").size());
+      assertEquals(1, UnpackedReleaseArchive.list(cache, "*.aot").size());
+
+      // The JVM would reject that cache silently, and then share no classes at all.
+      archive
+          .start(
+              ReadinessProbe.zooKeeper(zooKeeperPort),
+              "CASTELLAN_OPTS=-Xlog:class+load:file=classes.log",
+              "bin/castellan",
+              "run",
+              "--zoo-cfg",
+              zooCfg)
+          .close();
+      assertTrue(
+          Files.readString(archive.home().resolve("classes.log"))
+              .contains("io.castellan.server.Node source: shared objects file"));
     }
   }
 

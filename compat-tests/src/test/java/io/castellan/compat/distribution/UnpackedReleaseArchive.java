@@ -67,12 +67,14 @@ final class UnpackedReleaseArchive implements AutoCloseable {
     return home;
   }
 
-  /** Keeps the servers from creating a class data archive, by recording a failed attempt. */
-  void skipClassArchive() throws Exception {
+  /** Keeps the servers from creating their class archives, by recording failed attempts. */
+  void skipClassArchives() throws Exception {
     String checksum = execute(home, "", List.of("cksum", jar())).split(" ", 2)[0];
     String java = Runtime.version().toString().replaceAll("[^0-9A-Za-z.]", "_");
     Path cache = Files.createDirectories(home.resolve("lib/cds"));
-    Files.createFile(cache.resolve("classes-" + java + "-" + checksum + ".jsa.failed"));
+    for (String kind : List.of("jsa", "aot")) {
+      Files.createFile(cache.resolve("classes-%s-%s.%s.failed".formatted(java, checksum, kind)));
+    }
   }
 
   /** Runs a script from {@code bin}, asserts that it succeeds and returns its standard output. */
