@@ -10,7 +10,8 @@ runtime=$1/lib/java
 modules=java.se,jdk.crypto.cryptoki,jdk.security.auth,jdk.security.jgss,jdk.naming.dns
 modules=$modules,jdk.management,jdk.management.agent,jdk.management.jfr,jdk.naming.rmi,jdk.httpserver
 modules=$modules,jdk.charsets,jdk.net,jdk.unsupported,jdk.zipfs
-jlink --add-modules "$modules" --compress zip-6 --no-header-files --no-man-pages --output "$runtime"
+# Debian's modules have 750 MB of native debug symbols.
+jlink --add-modules "$modules" --compress zip-6 --no-header-files --no-man-pages --exclude-files '**.debuginfo' --output "$runtime"
 
 cp --remove-destination /etc/ssl/certs/java/cacerts "$runtime/lib/security/cacerts"
 "$runtime/bin/java" -Xshare:dump # Castellan's class data archive builds on the JDK's.

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 record MountedCastellanDockerImage(Path root, YamlNode config) {
   private static final String BASE_PROPERTY = "castellan.image.base";
   private static final String IMAGE_PROPERTY = "castellan.image";
+  private static final String SLIM_PROPERTY = "castellan.image.slim";
 
   private static @Nullable MountedCastellanDockerImage instance;
 
@@ -37,21 +38,31 @@ record MountedCastellanDockerImage(Path root, YamlNode config) {
     }
     if (instance == null) {
       String image = System.getProperty(IMAGE_PROPERTY);
-      instance = mount(image == null ? build() : image);
+      instance = mount(image == null ? build("localhost/castellan-under-test") : image);
     }
     return instance;
+  }
+
+  /** Returns the target {@code slim}. Call {@link #get} first, which checks the machine. */
+  static MountedCastellanDockerImage slim() {
+    String image = System.getProperty(SLIM_PROPERTY);
+    assumeTrue(
+        image != null || System.getProperty(BASE_PROPERTY) != null,
+        "Set -D%s to a slim Castellan image".formatted(SLIM_PROPERTY));
+    return mount(
+        image == null ? build("localhost/castellan-slim-under-test", "--target=slim") : image);
   }
 
   /**
    * Builds the image and returns its tag. Buildah uses chroot isolation, which needs neither an OCI
    * runtime nor cgroups.
    */
-  private static String build() {
+  private static String build(String tag, String... options) {
     Path home = CastellanLauncher.home();
-    String tag = "localhost/castellan-under-test";
     ExternalCommand.of(
             "buildah", "build", "--format", "docker", "--layers", "--isolation", "chroot")
         .with("--build-arg", "BASE_IMAGE=" + System.getProperty(BASE_PROPERTY), "--tag", tag)
+        .with(options)
         .with("--file", home.resolve("config/docker/Dockerfile").toString(), home.toString())
         .withTimeout(Await.scaledTimeout(1800))
         .output();

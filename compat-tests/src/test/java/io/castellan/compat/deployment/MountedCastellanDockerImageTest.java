@@ -56,8 +56,8 @@ class MountedCastellanDockerImageTest {
     String server = "/proc/$(head -n 1 /dev/shm/castellan.ready)";
     assertTrue(shell(container, "cat " + server + "/cmdline").contains("-Xmx204m"));
     assertTrue(
-        shell(container, "cat " + server + "/maps").matches("(?s).*/opt/castellan/\\S+\\.jsa.*"),
-        "The JVM has mapped the class data archive");
+        shell(container, "cat " + server + "/maps").matches("(?s).*/opt/castellan/\\S+\\.aot.*"),
+        "The JVM has mapped the ahead-of-time cache");
     for (String topics :
         List.of(
             "kafka-topics --bootstrap-server localhost:9092",
@@ -73,6 +73,26 @@ class MountedCastellanDockerImageTest {
     new LinuxNamespaceContainer(spec, network).awaitHealthy();
     network.publish(9092, "castellan", 9092);
     assertEquals(List.of("first"), client.consume());
+  }
+
+  @Test
+  void slimImageServesAndIsSmaller() throws Exception {
+    MountedCastellanDockerImage slim = MountedCastellanDockerImage.slim();
+    new LinuxNamespaceContainer(new DockerRunOptions(slim, directory, "castellan"), network)
+        .awaitHealthy();
+    network.publish(9092, "castellan", 9092);
+    Kcat client = Kcat.of(network, "localhost:9092");
+    client.produce("first");
+
+    assertEquals(List.of("first"), client.consume());
+    long slimMib = sizeMib(slim);
+    long defaultMib = sizeMib(image);
+    assertTrue(slimMib < defaultMib * 2 / 3, slimMib + " against " + defaultMib + " MiB");
+  }
+
+  private static long sizeMib(MountedCastellanDockerImage of) {
+    String line = ExternalCommand.of("du", "-sm", of.root().toString()).output();
+    return Long.parseLong(line.substring(0, line.indexOf('\t')));
   }
 
   @Test
