@@ -58,11 +58,13 @@ train_jsa() {
   train "${flags[@]}" -XX:ArchiveClassesAtExit=archive io.castellan.server.main.ClassArchive .
 }
 
-# An ahead-of-time cache (JEP 483, JEP 515) also holds linked classes and method profiles, so the requests are repeated until the
-# hot paths have been profiled. The one-step -XX:AOTCacheOutput would need the memory for two JVMs at once.
+# An ahead-of-time cache (JEP 483) also holds linked classes. The one-step -XX:AOTCacheOutput would need the memory for two JVMs at once.
+# The cache must hold no method profiles (JEP 515): with them, the JVM is slow to optimize whatever was not hot in the training,
+# such as replication, and a cluster takes 30% more CPU time.
 # The cache must hold no machine code: Java 25 would run it unchecked on another CPU, and an image would crash with SIGILL there.
 train_aot() {
-  train "${flags[@]}" -XX:AOTConfiguration=training.aotconf -XX:AOTMode=record io.castellan.server.main.ClassArchive . 3000 &&
+  train "${flags[@]}" -XX:AOTConfiguration=training.aotconf -XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining \
+    -XX:AOTMode=record io.castellan.server.main.ClassArchive . &&
     train "${flags[@]}" -XX:AOTConfiguration=training.aotconf -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching \
       -XX:AOTMode=create -XX:AOTCache=archive
 }

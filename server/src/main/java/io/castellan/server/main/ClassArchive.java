@@ -42,17 +42,14 @@ public final class ClassArchive {
   /**
    * Trains with ZooKeeper and a broker, then with a KRaft node, and then with an AMQP node.
    *
-   * @param arguments the directory, and optionally how often to repeat each request. Once loads the
-   *     classes; method profiles need some thousand repetitions
+   * @param arguments the directory
    */
   public static void main(String[] arguments) throws Exception {
-    int repetitions = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 1;
-    train(Path.of(arguments[0]), repetitions, (protocol, port) -> {});
+    train(Path.of(arguments[0]), (protocol, port) -> {});
   }
 
   /** Tells {@code onListening} of each server's port, and keeps the server until that returns. */
-  static void train(Path dir, int repetitions, ObjIntConsumer<String> onListening)
-      throws Exception {
+  static void train(Path dir, ObjIntConsumer<String> onListening) throws Exception {
     // A dynamic config could otherwise name a provider that reads the operator's files.
     System.setProperty("org.apache.kafka.automatic.config.providers", "none");
     var login = ClassArchiveLogin.random();
@@ -69,8 +66,8 @@ public final class ClassArchive {
     try (node;
         NettyTransport transport = NettyTransport.open("training", 1);
         var client = connect(transport, kafkaPort, login)) {
-      ClassArchiveZooKeeperWorkload.run(transport, HOST, zooKeeperPort, repetitions, login);
-      Uuid topicId = new ClassArchiveKafkaWorkload(client).run(repetitions);
+      ClassArchiveZooKeeperWorkload.run(transport, HOST, zooKeeperPort, login);
+      Uuid topicId = new ClassArchiveKafkaWorkload(client).run();
       new ClassArchiveGroupWorkload(client).run(topicId);
       runCommands(dir, kafkaPort, login);
       onListening.accept("zookeeper", zooKeeperPort);
@@ -81,14 +78,14 @@ public final class ClassArchive {
     try (formatted;
         NettyTransport transport = NettyTransport.open("training", 1);
         var client = connect(transport, kafkaPort, login)) {
-      var _ = new ClassArchiveKafkaWorkload(client).run(1);
+      var _ = new ClassArchiveKafkaWorkload(client).run();
       onListening.accept("kafka", zooKeeperPort);
       onListening.accept("kafka", kafkaPort);
     }
     // Only a restart reads the metadata log.
     Node.start(kraftConfig(dir, zooKeeperPort, kafkaPort, login)).close();
     ClassArchiveAmqpWorkload.run(
-        dir.resolve("amqp").toAbsolutePath(), kafkaPort, repetitions, login, onListening);
+        dir.resolve("amqp").toAbsolutePath(), kafkaPort, login, onListening);
   }
 
   private static Node start(Path dir, int zooKeeperPort, int kafkaPort, ClassArchiveLogin login)

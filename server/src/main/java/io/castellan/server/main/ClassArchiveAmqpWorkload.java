@@ -51,12 +51,7 @@ final class ClassArchiveAmqpWorkload {
     this.socket = socket;
   }
 
-  static void run(
-      Path dir,
-      int port,
-      int repetitions,
-      ClassArchiveLogin login,
-      ObjIntConsumer<String> onListening)
+  static void run(Path dir, int port, ClassArchiveLogin login, ObjIntConsumer<String> onListening)
       throws Exception {
     Path conf =
         Files.write(
@@ -85,7 +80,7 @@ final class ClassArchiveAmqpWorkload {
           new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), port));
       socket.setTcpNoDelay(true);
       socket.setSoTimeout(ClassArchive.TIMEOUT_MS);
-      new ClassArchiveAmqpWorkload(socket).exchangeMessages(repetitions, login);
+      new ClassArchiveAmqpWorkload(socket).exchangeMessages(login);
       // A health check starts a JVM every few seconds.
       PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
       new CliTool(
@@ -95,7 +90,7 @@ final class ClassArchiveAmqpWorkload {
     }
   }
 
-  private void exchangeMessages(int count, ClassArchiveLogin login) throws IOException {
+  private void exchangeMessages(ClassArchiveLogin login) throws IOException {
     socket.getOutputStream().write(ProtocolHeader.supported());
     receive();
     call(
@@ -110,13 +105,11 @@ final class ClassArchiveAmqpWorkload {
     call(new ConfirmMethod.Select(false));
     call(new QueueMethod.Declare(QUEUE, false, true, false, false, false, FieldTable.EMPTY));
     call(new BasicMethod.Consume(QUEUE, "", false, false, false, false, FieldTable.EMPTY));
-    for (int tag = 1; tag <= count; tag++) {
-      send(new BasicMethod.Publish("", QUEUE, false, false));
-      // The confirm and the delivery, in either order.
-      receive();
-      receive();
-      send(new BasicMethod.Ack(tag, false));
-    }
+    send(new BasicMethod.Publish("", QUEUE, false, false));
+    // The confirm and the delivery, in either order.
+    receive();
+    receive();
+    send(new BasicMethod.Ack(1, false));
     call(new ConnectionMethod.Close(200, "", 0, 0));
   }
 

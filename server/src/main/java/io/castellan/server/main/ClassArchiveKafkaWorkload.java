@@ -43,11 +43,11 @@ final class ClassArchiveKafkaWorkload {
   }
 
   /**
-   * Creates a topic, and produces and fetches the given number of small batches and then a backlog.
+   * Creates a topic, and produces and fetches a small batch and then a backlog.
    *
    * @return the topic's ID
    */
-  Uuid run(int batches) throws Exception {
+  Uuid run() throws Exception {
     Uuid topicId = createTopic();
     InitProducerId.Response producer =
         client.send(
@@ -55,12 +55,9 @@ final class ClassArchiveKafkaWorkload {
                 new InitProducerId.Request(null, TIMEOUT_MS, -1, (short) -1),
                 InitProducerId.Response.class));
     check(ApiKey.INIT_PRODUCER_ID, producer.errorCode());
-    for (int batch = 0; batch < batches; batch++) {
-      int offset = batch * RECORDS_PER_BATCH;
-      var produced = produce(topicId, producer, offset, SMALL_VALUE_STEP_BYTES);
-      CompletableFuture.allOf(produced, fetch(topicId, offset, /* openSession= */ false)).join();
-    }
-    for (int batch = batches; batch < batches + BACKLOG_BATCHES; batch++) {
+    var produced = produce(topicId, producer, 0, SMALL_VALUE_STEP_BYTES);
+    CompletableFuture.allOf(produced, fetch(topicId, 0, /* openSession= */ false)).join();
+    for (int batch = 1; batch <= BACKLOG_BATCHES; batch++) {
       produce(topicId, producer, batch * RECORDS_PER_BATCH, LARGE_VALUE_STEP_BYTES).join();
     }
     fetch(topicId, earliestOffset(), /* openSession= */ true).join();
@@ -92,8 +89,6 @@ final class ClassArchiveKafkaWorkload {
         new RecordBatchBuilder(batch)
             .producer(producer.producerId(), producer.producerEpoch(), firstSequence, false);
     for (int i = 0; i < RECORDS_PER_BATCH; i++) {
-      // Vary the key and value lengths, so that the JIT profiles from this training run cover null
-      // keys and both one-byte and two-byte varints.
       builder.append(
           System.currentTimeMillis(),
           i % 2 == 0 ? null : new byte[i],

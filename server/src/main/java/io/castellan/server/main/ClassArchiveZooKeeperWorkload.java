@@ -21,25 +21,19 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 
 /** The ZooKeeper requests of the {@link ClassArchive} training run. */
 final class ClassArchiveZooKeeperWorkload implements ZkSessionEventListener {
   private static final int TIMEOUT_MS = 30_000;
-
-  /** How many znodes are written at a time, so that their transactions share an fsync. */
-  private static final int PIPELINED_ZNODES = 100;
+  private static final String PATH = "/training";
 
   private final CompletableFuture<ZkSessionCredentials> connected = new CompletableFuture<>();
   private final List<CompletableFuture<? extends ZkOperationResult<?>>> pending = new ArrayList<>();
 
   private ClassArchiveZooKeeperWorkload() {}
 
-  /**
-   * Sends a health check, and then creates, reads, updates and deletes the given number of znodes.
-   */
-  static void run(
-      NettyTransport transport, String host, int port, int znodes, ClassArchiveLogin login)
+  /** Sends a health check, and then creates, reads, updates and deletes a znode. */
+  static void run(NettyTransport transport, String host, int port, ClassArchiveLogin login)
       throws IOException {
     try (Socket socket = new Socket(host, port)) {
       socket.setSoTimeout(TIMEOUT_MS);
@@ -52,37 +46,25 @@ final class ClassArchiveZooKeeperWorkload implements ZkSessionEventListener {
         ZkClient.start(
             ZkClientConnectionConfig.tcp(transport, List.of(new InetSocketAddress(host, port))),
             new ZkClientSettings("", TIMEOUT_MS)
-                .withMaxInFlight(PIPELINED_ZNODES)
                 .withLogin(
                     ZkClientSaslLoginLoader.digestMd5(ClassArchiveLogin.USER, login.password())),
             callbacks,
             load)) {
       load.connected.orTimeout(TIMEOUT_MS, MILLISECONDS).join();
-      for (int first = 0; first < znodes; first += PIPELINED_ZNODES) {
-        load.useZnodes(
-            client,
-            IntStream.range(first, Math.min(znodes, first + PIPELINED_ZNODES))
-                .mapToObj(i -> "/training-" + i)
-                .toList());
-      }
+      load.useZnode(client);
     }
   }
 
-  /**
-   * Creates, reads, updates and deletes the znodes. All requests of one type are sent together,
-   * because ZooKeeper makes a read wait for the writes before it.
-   */
-  private void useZnodes(ZkClient client, List<String> paths) {
+  private void useZnode(ZkClient client) {
     byte[] data = new byte[100];
-    paths.forEach(path -> client.create(path, data, Acl.OPEN, CreateMode.PERSISTENT, callback()));
-    paths.forEach(path -> client.exists(path, true, callback()));
-    paths.forEach(path -> client.getData(path, false, callback()));
-    paths.forEach(path -> client.getChildren(path, false, callback()));
-    paths.forEach(path -> client.setData(path, data, -1, callback()));
-    paths.forEach(path -> client.delete(path, -1, callback()));
+    client.create(PATH, data, Acl.OPEN, CreateMode.PERSISTENT, callback());
+    client.exists(PATH, true, callback());
+    client.getData(PATH, false, callback());
+    client.getChildren(PATH, false, callback());
+    client.setData(PATH, data, -1, callback());
+    client.delete(PATH, -1, callback());
     // Throws if an operation has failed.
     pending.forEach(result -> result.orTimeout(TIMEOUT_MS, MILLISECONDS).join().get());
-    pending.clear();
   }
 
   private <T> Consumer<ZkOperationResult<T>> callback() {

@@ -67,7 +67,6 @@ class ClassArchiveTest {
       List<String> tried = new ArrayList<>();
       ClassArchive.train(
           Path.of(arguments[0]),
-          150,
           (protocol, port) -> {
             assertDoesNotThrow(() -> assertRefused(protocol, port));
             tried.add(protocol);

@@ -39,6 +39,7 @@ final class MockReleaseDirectory implements AutoCloseable {
         [[ $word == */* || ! -f "$JAVA_HOME/rejects $word" ]] || { echo "rejected $word" >&2; exit 2; }
         case $word in
           -XX:ArchiveClassesAtExit=*) echo archive >"${word#*=}"; exit ;;
+          -XX:AOTMode=record) cp "$JAVA_HOME/arguments" "$JAVA_HOME/record-arguments" ;;
           -XX:AOTMode=create) creates_cache=yes; cp "$JAVA_HOME/arguments" "$JAVA_HOME/aot-arguments" ;;
           -XX:AOTCache=*) [ -z "$creates_cache" ] || [ -e "$JAVA_HOME/no-aot" ] || echo cache >"${word#*=}" ;;
           -Dcastellan.progressFile=*) progress=${word#*=} ;;

@@ -150,6 +150,14 @@ class ScriptAotCacheSelectionTest {
   }
 
   @Test
+  void aotCacheIsCreatedWithoutMethodProfiles() throws Exception {
+    release.succeed("castellan", "version");
+
+    List<String> arguments = Files.readAllLines(release.java.resolve("record-arguments"));
+    assertTrue(arguments.contains("-XX:-AOTRecordTraining"), arguments::toString);
+  }
+
+  @Test
   void userSuppliedAotCacheOverridesDefaultCacheAndCdsArchive() throws Exception {
     release.environment.put("CASTELLAN_OPTS", "-XX:AOTCache=own.aot");
 
