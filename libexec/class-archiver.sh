@@ -60,7 +60,7 @@ train_jsa() {
 
 # An ahead-of-time cache (JEP 483) also holds linked classes. The one-step -XX:AOTCacheOutput would need the memory for two JVMs at once.
 # The cache must hold no method profiles (JEP 515): with them, the JVM is slow to optimize whatever was not hot in the training,
-# such as replication, and a cluster takes 30% more CPU time.
+# such as replication, and a cluster takes 30% more CPU time for several minutes after each start.
 # The cache must hold no machine code: Java 25 would run it unchecked on another CPU, and an image would crash with SIGILL there.
 train_aot() {
   train "${flags[@]}" -XX:AOTConfiguration=training.aotconf -XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining \

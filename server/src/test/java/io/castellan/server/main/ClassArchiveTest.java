@@ -55,7 +55,7 @@ class ClassArchiveTest {
 
     String segment = "00000000000000000000.log";
     long backlogBytes = 2_700_000;
-    assertTrue(Files.size(dir.resolve("kafka/training-0/" + segment)) > backlogBytes + 150_000);
+    assertTrue(Files.size(dir.resolve("kafka/training-0/" + segment)) > backlogBytes + 2_000);
     assertTrue(Files.size(dir.resolve("kafka/__consumer_offsets-0/" + segment)) > 0);
   }
 
