@@ -49,10 +49,6 @@ class CompactionParityTest {
   private static final ApacheCliToolRunner CLIENT =
       ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
 
-  /** Releases before 3.9.1 drop the last batch of a pass if it has no records left. */
-  private static final BiFunction<Path, List<String>, SingleBroker> APACHE =
-      (path, lines) -> SingleBroker.apache(ApacheRelease.KAFKA_3_9_2, path, lines);
-
   /** Broker config that gives every topic small segments and compacts them immediately. */
   private static final List<String> COMPACTION_CONFIG =
       List.of(
@@ -78,12 +74,14 @@ class CompactionParityTest {
     List<String> before = dump(partition(original));
     Path once = copy(original, root.resolve("castellan"));
     List<String> first = compact(SingleBroker::castellan, once, false);
-    assertIterableEquals(compact(APACHE, original, false), first, "first pass, seed " + seed);
+    assertIterableEquals(
+        compact(CompactionParityTest::apache, original, false), first, "first pass, seed " + seed);
     // The second pass starts from one directory too. A recompressed batch may differ by a few bytes
     // between the servers, as its delete horizon does, and sizes decide which segments are merged.
     Path twice = copy(once, root.resolve("castellan-again"));
     List<String> second = compact(SingleBroker::castellan, twice, true);
-    assertIterableEquals(compact(APACHE, once, true), second, "second pass, seed " + seed);
+    assertIterableEquals(
+        compact(CompactionParityTest::apache, once, true), second, "second pass, seed " + seed);
     assertTrue(first.size() < before.size() / 2, "most records were removed, seed " + seed);
     List<String> tombstones = tombstonesWithDeleteHorizon(first);
     assertFalse(tombstones.isEmpty(), "the first pass kept tombstones, seed " + seed);
@@ -91,6 +89,11 @@ class CompactionParityTest {
         List.of(),
         tombstones.stream().filter(second::contains).toList(),
         "tombstones left after the second pass, seed " + seed);
+  }
+
+  /** Releases before 3.9.1 drop the last batch of a pass if it has no records left. */
+  private static SingleBroker apache(Path directory, List<String> lines) {
+    return SingleBroker.apache(ApacheRelease.KAFKA_3_9_2, directory, lines);
   }
 
   /** Returns the lines of a dump for the tombstones that the next cleaner pass must remove. */
