@@ -53,6 +53,11 @@ public final class StrimziPod {
   private static final String CLUSTER_ID = "cluster.id";
   private static final String METADATA_VERSION = "metadata.version";
   private static final List<String> FILES = List.of(CONFIG, CLUSTER_ID, METADATA_VERSION, LOGGING);
+  private static final String AGENT_CONFIG = "agent.config";
+  private static final List<String> OPTIONAL_FILES = List.of(EXPORTER_RULES, AGENT_CONFIG);
+  private static final String AGENT_TRUST = "sslTrustStoreSecretName";
+  private static final Set<String> AGENT_KEYS =
+      Set.of("namespace", "sslKeyStoreSecretName", AGENT_TRUST);
   private static final String CONTROL_PLANE_TRUST =
       "listener.name.controlplane-9090.ssl.truststore.certificates";
 
@@ -123,11 +128,12 @@ public final class StrimziPod {
     }
     // The names with two dots are the kubelet's.
     unknown.removeIf(
-        file -> FILES.contains(file) || file.equals(EXPORTER_RULES) || file.startsWith(".."));
+        file -> FILES.contains(file) || OPTIONAL_FILES.contains(file) || file.startsWith(".."));
     if (!unknown.isEmpty()) {
       throw unknownOperator(
           "it has mounted " + String.join(" and ", unknown) + ", as a later release does");
     }
+    checkAgentConfig();
     Map<String, String> written =
         ConfigSecrets.readKafka(directory.resolve(CONFIG), PortOffset.NONE);
     if (!written.keySet().containsAll(Set.of("process.roles", "log.dirs", "metadata.log.dir"))) {
@@ -143,9 +149,24 @@ public final class StrimziPod {
     return written;
   }
 
+  /** Releases from 1.3 on say in this file how they call the agent, which needs mutual TLS here. */
+  private void checkAgentConfig() {
+    Path file = directory.resolve(AGENT_CONFIG);
+    if (!Files.exists(file)) {
+      return;
+    }
+    Set<String> keys = new TreeSet<>(ConfigSecrets.readKafka(file, PortOffset.NONE).keySet());
+    if (!keys.contains(AGENT_TRUST)) {
+      throw new ConfigException(
+          "The annotation strimzi.io/internal-cluster-security of the Kafka resource turns off mutual TLS inside the cluster, which Castellan needs under Strimzi. Remove spec.kafka.image to run Strimzi's image");
+    } else if (!keys.equals(AGENT_KEYS)) {
+      throw unknownOperator(AGENT_CONFIG + " has the keys " + String.join(", ", keys));
+    }
+  }
+
   private static ConfigException unknownOperator(String sign) {
     return new ConfigException(
-        "Castellan runs under Strimzi 1.0 to 1.2, but this operator differs: "
+        "Castellan runs under Strimzi 1.0 to 1.4, but this operator differs: "
             + sign
             + ". Remove spec.kafka.image from the Kafka resource to run Strimzi's image, or use one of those releases");
   }

@@ -1,5 +1,5 @@
 /**
- * What the Strimzi operator expects of a Kafka pod, in its releases 1.0 to 1.2. The contract is not
+ * What the Strimzi operator expects of a Kafka pod, in its releases 1.0 to 1.4. The contract is not
  * published and changes between releases, so all of it is here, and {@link
  * io.castellan.server.strimzi.StrimziPod} refuses a pod that looks different. No class of this
  * package loads on any other node, unless its config names the provider for Secrets.

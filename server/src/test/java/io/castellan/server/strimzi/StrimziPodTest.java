@@ -269,7 +269,7 @@ class StrimziPodTest {
 
   @ParameterizedTest
   @CsvSource({
-    "+agent.config, it has mounted agent.config",
+    "+later.config, it has mounted later.config",
     "-metadata.version, metadata.version is missing",
     "listener.name.controlplane-9090.ssl.truststore.certificates=${strimzisecrets:shop/orders-cluster-ca-cert:*.crt}, NAME-trustbundle",
     "opa.authorizer.truststore.password=${strimzienv:CERTS_STORE_PASSWORD}, to build key stores",
@@ -283,6 +283,23 @@ class StrimziPodTest {
 
     assertRefused(sign, "Remove spec.kafka.image");
     assertFalse(Files.exists(volume(0)));
+  }
+
+  @Test
+  void agentConfigMustAskForMutualTlsAndNothingElse() throws IOException {
+    Path file = mounted.resolve("agent.config");
+    String tls = "# Security\nnamespace=shop\nsslKeyStoreSecretName=orders-main-0\n";
+    String mutual = tls + "sslTrustStoreSecretName=orders-cluster-ca-cert\n";
+    for (String other : List.of("# Security\n", tls, tls + "tokenIssuer=https://issuer.test\n")) {
+      Files.writeString(file, other);
+      assertRefused("strimzi.io/internal-cluster-security", "Remove spec.kafka.image");
+    }
+    Files.writeString(file, mutual + "laterKey=1\n");
+    assertRefused("this operator differs", "laterKey");
+    assertFalse(Files.exists(volume(0)));
+
+    Files.writeString(file, mutual);
+    assertNotNull(prepare().broker());
   }
 
   @Test
