@@ -57,14 +57,12 @@ public enum ApacheRelease {
   STREAMS_3_4_1("streams", "3.4.1"),
   STREAMS_3_9_2("streams", "3.9.2"),
   STREAMS_4_4_0("streams", "4.4.0"),
-  /**
-   * Kafka Connect, with its file connectors and MirrorMaker 2. The newest tested release is 4.3.1,
-   * because the Connect jars of 4.4.0 were not published.
-   */
+  /** Kafka Connect, with its file connectors and MirrorMaker 2. */
   CONNECT_2_7_2("connect", "2.7.2"),
   CONNECT_3_4_1("connect", "3.4.1"),
   CONNECT_3_9_2("connect", "3.9.2"),
   CONNECT_4_3_1("connect", "4.3.1"),
+  CONNECT_4_4_0("connect", "4.4.0"),
   /** Apache Curator 5.9.0, running on the ZooKeeper 3.9.6 client. */
   CURATOR_5_9_0("curator", "5.9.0");
 
@@ -89,7 +87,7 @@ public enum ApacheRelease {
 
   /** Returns the Kafka Connect releases to test, oldest first. */
   public static List<ApacheRelease> connect() {
-    return List.of(CONNECT_2_7_2, CONNECT_3_4_1, CONNECT_3_9_2, CONNECT_4_3_1);
+    return List.of(CONNECT_2_7_2, CONNECT_3_4_1, CONNECT_3_9_2, CONNECT_4_3_1, CONNECT_4_4_0);
   }
 
   /**

@@ -43,7 +43,7 @@ class ConnectConsoleTest {
     try (TestServer node = CastellanLauncher.combinedUnder(List.of(), directory, kafkaPort, lines);
         var workers =
             new KafkaConnectTestCluster(
-                ApacheRelease.CONNECT_4_3_1, "127.0.0.1:" + kafkaPort, directory)) {
+                ApacheRelease.CONNECT_4_4_0, "127.0.0.1:" + kafkaPort, directory)) {
       workers.start(workerPort);
       Path file = directory.resolve("missing/out");
       Map<String, String> sink = new HashMap<>(KafkaConnectTestCluster.sink(file, "lines"));

@@ -173,7 +173,7 @@ class DisasterRecoveryTest {
     var connect =
         running.add(
             new KafkaConnectTestCluster(
-                ApacheRelease.CONNECT_4_3_1, "127.0.0.1:" + port, root.resolve(directory)));
+                ApacheRelease.CONNECT_4_4_0, "127.0.0.1:" + port, root.resolve(directory)));
     connect.start(FreePorts.free(), worker);
     return connect;
   }

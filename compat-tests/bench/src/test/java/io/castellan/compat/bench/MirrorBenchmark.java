@@ -252,7 +252,7 @@ final class MirrorBenchmark {
             "heartbeats.topic.",
             "offset-syncs.topic.")
         .forEach(topic -> lines.add(topic + "replication.factor=1"));
-    ApacheRelease release = ApacheRelease.CONNECT_4_3_1;
+    ApacheRelease release = ApacheRelease.CONNECT_4_4_0;
     List<String> flags = new ArrayList<>(BenchmarkMain.KAFKA_JVM);
     flags.addAll(release.jvmFlags("WARN"));
     List<String> arguments =
