@@ -121,13 +121,14 @@ class KubeStrimziTest {
         scrape(FIRST)
             .contains("kafka_server_brokertopicmetrics_bytesinpersec_total{topic=\"load\""));
 
-    cluster.change(
-        "config: {log.retention.ms: 86400000}, metricsConfig: {values: {allowList: [kafka_log_log_size]}}");
-    cluster.await("the new allow list", () -> !scrape(FIRST).contains("kafka_server_"));
+    cluster.change("config: {log.retention.ms: 86400000}");
     assertEquals(before, cluster.incarnations());
 
-    cluster.change("config: {auto.create.topics.enable: false}");
+    // From Strimzi 1.4 on, a new allow list restarts the pods too.
+    cluster.change(
+        "config: {auto.create.topics.enable: false}, metricsConfig: {values: {allowList: [kafka_log_log_size]}}");
     cluster.awaitReplaced(before);
+    assertFalse(scrape(FIRST).contains("kafka_server_"));
 
     before = cluster.incarnations();
     cluster.patch("kafkanodepool/main", StrimziCluster.storage(1));

@@ -64,7 +64,7 @@ class StrimziPodTest {
       process_ open_fds
       kafka_cluster_partition_ atminisr replicascount underminisr
       kafka_controller_ controllerstats_uncleanleaderelectionspersec_total
-      kafka_controller_kafkacontroller_ activecontrollercount offlinepartitionscount
+      kafka_controller_kafkacontroller_ activecontrollercount fencedbrokercount offlinepartitionscount
       kafka_log_ log_size logmanager_offlinelogdirectorycount
       kafka_network_socketserver_ networkprocessoravgidlepercent
       kafka_server_brokertopicmetrics_ bytesinpersec_total bytesoutpersec_total messagesinpersec_total
@@ -76,6 +76,7 @@ class StrimziPodTest {
       kafka_server_raft_metrics_ append_records_rate commit_latency_avg fetch_records_rate high_watermark log_end_offset
       kafka_server_raft_metrics_current_ epoch leader state_info vote
       kafka_server_replicamanager_ leadercount partitioncount underminisrpartitioncount underreplicatedpartitions
+      kafka_server_replicamanager_ failedisrupdatespersec_total isrexpandspersec_total isrshrinkspersec_total offlinereplicacount
       kafka_server_socket_server_metrics_ connection_count
       """;
 
