@@ -42,6 +42,8 @@ public interface ReadinessProbe {
   static ReadinessProbe kafka(int port) {
     return () -> {
       try (Socket socket = connect(port)) {
+        // Hundreds of clients may reconnect at the same time. A new attempt would queue again.
+        socket.setSoTimeout(30_000);
         DataInputStream versions = call(socket, (short) 18, (short) 0, new byte[0]);
         if (versions.readShort() != 0) {
           return false;
