@@ -126,7 +126,12 @@ public final class ApacheCliToolRunner implements AutoCloseable {
 
   /** Runs a tool with the given lines as its standard input. */
   public CliToolResult runWithInput(ApacheCliTool tool, List<String> input, String... arguments) {
-    return run(tool.mainClass(release), List.of(arguments), input, false);
+    List<String> all = new ArrayList<>(List.of(arguments));
+    if (tool == ApacheCliTool.CONSOLE_PRODUCER) {
+      // It would send a batch again after 1.5 s. Without idempotence, that stores the batch twice.
+      all.addAll(List.of("--request-timeout-ms", "30000"));
+    }
+    return run(tool.mainClass(release), all, input, false);
   }
 
   /**
