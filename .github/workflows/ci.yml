@@ -102,7 +102,7 @@ jobs:
       fail-fast: false
       matrix:
         # Without a release of the operator, .ci/kind tests the chart.
-        strimzi: ['', '1.2.0']
+        strimzi: ['', '1.4.0']
     env:
       STRIMZI_VERSION: ${{ matrix.strimzi }}
     timeout-minutes: 120
