@@ -158,7 +158,7 @@ public final class ErrorResponses {
   /** Returns the first of the matching components that is neither null nor an empty list. */
   private static @Nullable Object first(Record struct, Predicate<RecordComponent> filter) {
     try {
-      for (RecordComponent component : struct.getClass().getRecordComponents()) {
+      for (RecordComponent component : RecordComponents.of(struct)) {
         Object value = filter.test(component) ? component.getAccessor().invoke(struct) : null;
         if (value != null && !value.equals(List.of())) {
           return value;

@@ -19,13 +19,14 @@ final class ErrorTruncator {
 
   @SuppressWarnings("unchecked") // The copy has the class of the original.
   static <R extends Record> R truncate(R struct) {
-    RecordComponent[] components = struct.getClass().getRecordComponents();
-    Class<?>[] types = new Class<?>[components.length];
-    @Nullable Object[] values = new @Nullable Object[components.length];
+    List<RecordComponent> components = RecordComponents.of(struct);
+    Class<?>[] types = new Class<?>[components.size()];
+    @Nullable Object[] values = new @Nullable Object[components.size()];
     try {
       for (int i = 0; i < values.length; i++) {
-        types[i] = components[i].getType();
-        values[i] = truncate(components[i].getName(), components[i].getAccessor().invoke(struct));
+        RecordComponent component = components.get(i);
+        types[i] = component.getType();
+        values[i] = truncate(component.getName(), component.getAccessor().invoke(struct));
       }
       return (R) struct.getClass().getConstructor(types).newInstance(values);
     } catch (ReflectiveOperationException e) {

@@ -149,7 +149,7 @@ final class RequestLog<R extends Record> implements KafkaRequestResponder<R> {
       }
       case Record message when message.getClass().getPackageName().endsWith(".message") -> {
         json.writeStartObject();
-        for (RecordComponent field : message.getClass().getRecordComponents()) {
+        for (RecordComponent field : RecordComponents.of(message)) {
           json.writeFieldName(field.getName());
           try {
             write(json, field.getAccessor().invoke(message));

@@ -2,10 +2,14 @@ package io.castellan.server.kafka.network;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.schema.Codec;
@@ -13,7 +17,9 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.broker.BlankRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -55,6 +61,23 @@ class ErrorResponsesTest {
         "null", respond(ApiKey.METADATA, 12, new Metadata.Request(null, false, false, false)));
     assertEquals(
         "null", respond(ApiKey.PRODUCE, 9, new Produce.Request(null, (short) 0, 0, List.of())));
+  }
+
+  /** Reflection on each entry would take seconds for the largest request. */
+  @Test
+  void entryAllocatesLittle() {
+    int entries = 10_000;
+    var broker = new DescribeConfigs.Request.Resource((byte) 4, "0", null);
+    var request = new DescribeConfigs.Request(Collections.nCopies(entries, broker), false, false);
+    var codec = codecs.of(DescribeConfigs.Response.class, 4);
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    assertNotNull(ErrorResponses.of(codec, request, ERROR, null));
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    assertNotNull(ErrorResponses.of(codec, request, ERROR, null));
+    long bytes = (threads.getCurrentThreadAllocatedBytes() - before) / entries;
+
+    assertTrue(bytes < 1000, bytes + " bytes for each entry");
   }
 
   private String respond(ApiKey api, int version, Record request) throws Exception {
