@@ -158,7 +158,7 @@ public final class StrimziPod {
     Set<String> keys = new TreeSet<>(ConfigSecrets.readKafka(file, PortOffset.NONE).keySet());
     if (!keys.contains(AGENT_TRUST)) {
       throw new ConfigException(
-          "The annotation strimzi.io/internal-cluster-security of the Kafka resource turns off mutual TLS inside the cluster, which Castellan needs under Strimzi. Remove spec.kafka.image to run Strimzi's image");
+          "Castellan needs mutual TLS inside a Strimzi cluster, but agent.config has no sslTrustStoreSecretName. Check the annotation strimzi.io/internal-cluster-security of the Kafka resource. Remove spec.kafka.image to run Strimzi's image");
     } else if (!keys.equals(AGENT_KEYS)) {
       throw unknownOperator(AGENT_CONFIG + " has the keys " + String.join(", ", keys));
     }

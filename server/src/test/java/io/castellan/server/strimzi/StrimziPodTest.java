@@ -293,7 +293,10 @@ class StrimziPodTest {
     String mutual = tls + "sslTrustStoreSecretName=orders-cluster-ca-cert\n";
     for (String other : List.of("# Security\n", tls, tls + "tokenIssuer=https://issuer.test\n")) {
       Files.writeString(file, other);
-      assertRefused("strimzi.io/internal-cluster-security", "Remove spec.kafka.image");
+      assertRefused(
+          "has no sslTrustStoreSecretName",
+          "strimzi.io/internal-cluster-security",
+          "Remove spec.kafka.image");
     }
     Files.writeString(file, mutual + "laterKey=1\n");
     assertRefused("this operator differs", "laterKey");
