@@ -4,8 +4,8 @@ import java.lang.reflect.RecordComponent;
 import java.util.List;
 
 /**
- * Caches the components of record classes. The JDK looks them up anew in each call, which takes
- * seconds for the entries of a large request.
+ * Caches {@link Class#getRecordComponents}, the fields of a Java record. The JDK does not, so
+ * calling it for each entry of a large request takes seconds.
  */
 final class RecordComponents {
   private static final ClassValue<List<RecordComponent>> CACHE =
