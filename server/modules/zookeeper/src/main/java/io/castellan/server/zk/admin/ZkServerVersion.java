@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The version string that the ZooKeeper server reports. It starts with the Apache ZooKeeper release
@@ -39,13 +40,13 @@ public final class ZkServerVersion {
         + "-castellan"
         + castellanSuffix
         + ", built on "
-        + dateFormat.format(builtAt());
+        + dateFormat.format(builtAt(ZkServerVersion.class.getProtectionDomain().getCodeSource()));
   }
 
-  private static Instant builtAt() {
-    CodeSource source = ZkServerVersion.class.getProtectionDomain().getCodeSource();
+  /** A class from a class data archive has no location if the archive's path is unreadable. */
+  static Instant builtAt(@Nullable CodeSource source) {
     try {
-      return source == null
+      return source == null || source.getLocation() == null
           ? Instant.EPOCH
           : Instant.ofEpochMilli(new File(source.getLocation().toURI()).lastModified());
     } catch (URISyntaxException | IllegalArgumentException notAFile) {
