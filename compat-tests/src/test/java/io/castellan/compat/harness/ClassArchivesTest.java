@@ -57,16 +57,30 @@ class ClassArchivesTest {
     assertTrue(runsFromArchive(jar, "--zoo-cfg"));
   }
 
+  @Test
+  void theScriptsOfAFixtureUseTheSharedArchive(@TempDir Path directory) throws Exception {
+    var tool =
+        new ProcessBuilder(
+            BinScriptsFixture.create(directory).command("kafka-storage.sh", "random-uuid"));
+    tool.environment().put("CASTELLAN_TOOL_OPTS", "-Xlog:class+load");
+
+    assertTrue(loadsFromArchive(tool, "io.castellan.server.cli.Terminal"));
+  }
+
   private static boolean runsFromArchive(Path jar, String... arguments) throws Exception {
     List<String> flags = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
     flags.add("-Xlog:class+load");
-    Process process =
+    return loadsFromArchive(
         new ProcessBuilder(
-                JavaCommandBuilder.command(flags, jar.toString(), MAIN, List.of(arguments)))
-            .start();
+            JavaCommandBuilder.command(flags, jar.toString(), MAIN, List.of(arguments))),
+        MAIN);
+  }
+
+  private static boolean loadsFromArchive(ProcessBuilder program, String name) throws Exception {
+    Process process = program.start();
     String log = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertEquals(0, process.waitFor(), log);
-    return log.contains(MAIN + " source: shared objects file");
+    return log.contains(name + " source: shared objects file");
   }
 
   static final class EmptyProgram {

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.testing.Await;
-import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,9 +22,6 @@ record RunningCliToolScript(Process process, Path out, Path err) implements Auto
    * the test if the server has not been packaged.
    */
   static BinScriptsFixture install(Path home) throws IOException {
-    ThirdParty.require(
-        Files.isDirectory(BinScriptsFixture.resolverJars()),
-        "The resolver's jars are missing. Run mvn verify, which packages the server first");
     return BinScriptsFixture.create(Files.createDirectories(home));
   }
 

@@ -17,6 +17,12 @@ chmod a+rx "$root$HOME" # The installation's class path may lead there.
 
 mkdir -p "$root/opt/castellan/"{conf,docker}
 cp -a "$installation"/* "$root/opt/castellan"
+# The class data archive is valid here too, because the jars are links to the same files.
+for stamp in "$root"/opt/castellan/server/target/dist/*/*.jsa.for; do
+  jar=${stamp%/*}/castellan-server.jar
+  echo "${jar#"$root"}" >"$stamp"
+  touch -r "$jar" "$stamp"
+done
 cp "$docker"/bin/* "$docker/install.sh" "$root/opt/castellan/docker"
 chroot "$root" bash /opt/castellan/docker/install.sh
 cp -a "$init_scripts"/. "$root/docker-entrypoint-initdb.d"
