@@ -507,7 +507,13 @@ class StoredDataTest {
 
   /** A side file that cannot be read is rebuilt or ignored, which only a warning shows. */
   private static void assertNoFileWasRejected(SingleNode node) {
-    assertEquals(List.of(), node.warnings().stream().filter(REJECTED_FILE.asPredicate()).toList());
+    assertEquals(
+        List.of(),
+        node.warnings().stream()
+            .filter(REJECTED_FILE.asPredicate())
+            // Tiered storage says so if the first election takes more than a few seconds.
+            .filter(line -> !line.endsWith("__remote_log_metadata-0: the partition has no leader"))
+            .toList());
   }
 
   private SingleNode nodeWithServices(Path home, Layout layout) throws IOException {
