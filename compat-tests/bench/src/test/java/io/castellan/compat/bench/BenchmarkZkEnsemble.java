@@ -3,6 +3,7 @@ package io.castellan.compat.bench;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanLauncher;
+import io.castellan.compat.harness.Concurrently;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.TestServer;
@@ -17,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -56,11 +56,8 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
 
   /** Starts all servers in parallel, because none responds until a quorum is up. */
   private void startAll(String... extraConfig) {
-    CompletableFuture.allOf(
-            IntStream.range(0, SERVER_COUNT)
-                .mapToObj(i -> CompletableFuture.runAsync(() -> start(i, extraConfig)))
-                .toArray(CompletableFuture<?>[]::new))
-        .join();
+    Concurrently.start(
+        IntStream.range(0, SERVER_COUNT).boxed().toList(), index -> start(index, extraConfig));
     awaitLeader();
   }
 
