@@ -14,7 +14,7 @@ bench() {
   mvn -q -B -DskipTests -pl compat-tests/bench -am test-compile >&2 || exit 1
   local tests=compat-tests/target bench=compat-tests/bench/target
   [ -z "${CASTELLAN_BENCH_JAVA_HOME:-}" ] || export JAVA_HOME=$CASTELLAN_BENCH_JAVA_HOME # for this script, which starts Castellan
-  exec "$JAVA" -Xmx512m "-Dcastellan.bench.gib=${CASTELLAN_BENCH_GIB:-1}" \
+  exec "$JAVA" -Xmx512m --enable-native-access=ALL-UNNAMED "-Dcastellan.bench.gib=${CASTELLAN_BENCH_GIB:-1}" \
     ${TMPDIR:+"-Djava.io.tmpdir=$TMPDIR"} \
     ${CASTELLAN_BENCH_SCALE_PERCENT:+"-Dcastellan.bench.scale.percent=$CASTELLAN_BENCH_SCALE_PERCENT"} \
     ${CASTELLAN_BENCH_PARTITIONS:+"-Dcastellan.bench.partitions=$CASTELLAN_BENCH_PARTITIONS"} \

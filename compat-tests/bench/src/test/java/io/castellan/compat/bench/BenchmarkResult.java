@@ -46,9 +46,9 @@ record BenchmarkResult(String label, double apache, double castellan) {
         Double.isNaN(ratio()) ? "-" : String.format(Locale.ROOT, "%.2f", ratio()));
   }
 
-  /** Formats a value with three significant digits, or as an integer if it is 100 or more. */
+  /** Formats a value with three significant digits, from 100 as an integer, and NaN as a dash. */
   static String formatValue(double value) {
     int decimals = value >= 100 ? 0 : value >= 10 ? 1 : value >= 1 ? 2 : 3;
-    return String.format(Locale.ROOT, "%,." + decimals + "f", value);
+    return Double.isNaN(value) ? "-" : String.format(Locale.ROOT, "%,." + decimals + "f", value);
   }
 }

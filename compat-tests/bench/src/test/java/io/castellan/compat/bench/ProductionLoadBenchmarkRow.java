@@ -38,13 +38,9 @@ record ProductionLoadBenchmarkRow(String label, double kafka3, double kafka4, do
         Locale.ROOT,
         FORMAT,
         label,
-        value(kafka3),
-        value(kafka4),
-        value(castellan),
+        BenchmarkResult.formatValue(kafka3),
+        BenchmarkResult.formatValue(kafka4),
+        BenchmarkResult.formatValue(castellan),
         Double.isNaN(ratio) ? "-" : String.format(Locale.ROOT, "%.2f", ratio));
-  }
-
-  private static String value(double value) {
-    return Double.isNaN(value) ? "-" : BenchmarkResult.formatValue(value);
   }
 }
