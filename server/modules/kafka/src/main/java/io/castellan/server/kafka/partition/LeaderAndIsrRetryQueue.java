@@ -54,6 +54,11 @@ final class LeaderAndIsrRetryQueue {
     return pending.remove(topicPartition) != null;
   }
 
+  void clear() {
+    lane.assertOwner();
+    pending.clear();
+  }
+
   private void retryAll(Predicate<LeaderAndIsrPartitionState> retry, Runnable onRecovered) {
     scheduled = false;
     List<LeaderAndIsrPartitionState> all = List.copyOf(pending.values());

@@ -314,6 +314,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
 
   /**
    * Runs a state change on the lane that owns the partition, or that will own it once it exists.
+   * Once the logs are closed, the change is dropped, as it is by a lane that has stopped.
    */
   private void submit(TopicPartition topicPartition, Consumer<StorageLane> change) {
     PartitionLaneAssignment placement = logManager.assigner().acquire(topicPartition);
@@ -321,7 +322,9 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     placement
         .executor()
         .executeOnLaneThread(() -> {
-          change.accept(placement.owner());
+          if (!placement.owner().isClosed()) {
+            change.accept(placement.owner());
+          }
           stateChanges.onApplied();
           logManager.assigner().release(topicPartition, placement);
         });

@@ -63,6 +63,7 @@ final class StorageLane {
   private volatile boolean stalled;
   private volatile boolean slow;
   private long lastSlowWriteNanos;
+  private boolean closed;
 
   /**
    * Creates the state of one storage lane.
@@ -305,6 +306,11 @@ final class StorageLane {
     }
   }
 
+  /** Returns whether {@link #closeLogs} has run. No log may be opened or deleted after it. */
+  boolean isClosed() {
+    return closed;
+  }
+
   /**
    * Closes and removes all logs.
    *
@@ -319,6 +325,8 @@ final class StorageLane {
       BiConsumer<PartitionLog, StorageException> onFailure,
       Consumer<LogDirectory> onUnclean) {
     lane.assertOwner();
+    closed = true;
+    retryQueue.clear();
     BiConsumer<PartitionLog, @Nullable StorageException> report =
         (partitionLog, failure) -> {
           if (failure != null) {

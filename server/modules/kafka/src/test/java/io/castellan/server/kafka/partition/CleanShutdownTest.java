@@ -99,6 +99,39 @@ class CleanShutdownTest {
     assertEquals(LOGS, disk.count(fsync));
   }
 
+  /** The checkpoints and the marker describe the logs as they were closed. */
+  @Test
+  void stateChangesDuringTheShutdownTouchNoLog() throws IOException {
+    Predicate<SimulatedFileOperation> fsync =
+        SimulatedFileOperation.of(Kind.FSYNC, "t-0/00000000000000000000.log");
+    TopicPartition first = new TopicPartition("t", 0);
+    List<Integer> replicas = List.of(ReplicaManagerFixture.BROKER);
+    disk.hangWhen(fsync);
+    CompletableFuture<Void> closed = CompletableFuture.runAsync(broker::close);
+    try {
+      Await.strictly(() -> disk.count(fsync) > 0);
+      broker.replicaManager.becomeLeaderOrFollower(
+          new LeaderAndIsrPartitionState(
+              first,
+              ReplicaManagerFixture.TOPIC_ID,
+              ReplicaManagerFixture.BROKER,
+              77,
+              replicas,
+              replicas,
+              0,
+              false,
+              Map.of()));
+      broker.replicaManager.stopReplica(first, 78, true);
+    } finally {
+      disk.heal();
+    }
+    closed.join();
+
+    assertEquals(
+        contents(root.resolve("disk/t-1")).keySet(), contents(root.resolve("disk/t-0")).keySet());
+    assertTrue(Files.exists(disk.root().resolve(MARKER)));
+  }
+
   @Test
   void theWatchdogSeesTheFsyncsAndEachClosedLog() {
     Lane lane = broker.find(new TopicPartition("t", 0)).lane();
