@@ -114,11 +114,19 @@ load_checkout() {
 # aot_cache_suits OPTIONS: whether a JVM with these options can use an ahead-of-time cache. With an agent, remote JMX or any other
 # change to the module graph it rejects the cache and then shares no classes at all, and with an option of class data sharing it does
 # not start. The class data archive has neither problem. An argument file may contain any of those options.
+# The JVM also rejects the cache for another layout of objects or references, which ZGC and a heap of 32 GiB have.
 aot_cache_suits() {
+  local word words mib=""
+  split_words "$1"
+  for word in ${words[@]+"${words[@]}"}; do
+    [[ $word != -Xmx* ]] || parse_mib "${word#-Xmx}"
+  done
+  ((${mib:-0} < 32768)) || return 1
   case $1 in
     *" -javaagent"* | *" -agent"* | *" -Xrun"* | *" -Dcom.sun.management"* | *" -XX:StartFlightRecording"* | *" -XX:FlightRecorder"*) return 1 ;;
     *" --"* | *" -Xbootclasspath"* | *" -Djava.system.class.loader"*) return 1 ;;
     *" -Xshare"* | *" -XX:Shared"* | *" -XX:DumpLoadedClassList"* | *" -XX:ArchiveClassesAtExit"*) return 1 ;;
+    *" -XX:+UseZGC"* | *" -XX:+UseCompactObjectHeaders"* | *" -XX:-UseCompressedOops"*) return 1 ;;
     *" @"* | *" -XX:Flags="* | *" -XX:VMOptionsFile="*) return 1 ;;
   esac
 }
@@ -217,7 +225,11 @@ server_flags() {
   printf '%s ' -Dio.netty.trackPinnedMemory=false # all threads would count each buffer in one place, and nobody reads it
   printf '%s ' -Dio.netty.jfr.enabled=false # registering Netty's buffer events would load Flight Recorder at every start
   printf '%s ' -Djdk.tls.server.disableExtensions=server_name # the JDK fails a handshake whose SNI has an underscore
-  optional -Xlog:disable # the JVM's own log, which would tell of an archive that does not fit
+  # The JVM's own log would tell of an archive that does not fit. Disabling it would cancel the options in these variables, which come first.
+  case " ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" in
+    *-Xlog* | *-verbose*) optional '-Xlog:aot*=off,cds*=off' ;;
+    *) optional -Xlog:disable ;;
+  esac
   printf '%s ' "-Dcastellan.version=$castellan_version" # for the log, for monitors, and for whoever looks at the process table
   # What the compilers have used goes back to the system, a tenth of a broker at rest.
   optional -XX:TrimNativeHeapInterval=5000

@@ -80,13 +80,14 @@ make_archive() {
   # Without its performance data, jps does not list the JVM.
   read -r -d '' -a flags <<<"$(server_flags) $(optional -XX:+UseSerialGC) -Xmx256m -XX:-UsePerfData"
   : >"$castellan_archive.log"
-  if "train_$1" && [ -s "$work/archive" ] && mv "$work/archive" "$castellan_archive.$$"; then
+  # The JVM does not verify an archive. If a power cut left zeros in it, every start would crash.
+  if "train_$1" && [ -s "$work/archive" ] && mv "$work/archive" "$castellan_archive.$$" && sync "$castellan_archive.$$"; then
     mv -f "$castellan_archive.$$" "$castellan_archive"
     printf '%s\n' "$castellan_jar" >"$castellan_archive.for"
     touch -r "$castellan_jar" "$castellan_archive.for"
     rm -f "$castellan_archive.failed"
   else
-    say "cannot create $name, so startup is slower. See $castellan_archive.log"
+    say "cannot create $name, so startup is slower. Check the free disk space, and see $castellan_archive.log"
     touch "$castellan_archive.failed"
   fi
   rm -rf "$work" "$castellan_archive.$$"

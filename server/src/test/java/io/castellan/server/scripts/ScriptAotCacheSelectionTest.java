@@ -117,6 +117,8 @@ class ScriptAotCacheSelectionTest {
   @CsvSource({
     "CASTELLAN_OPTS, -javaagent:exporter.jar, castellan run",
     "JDK_JAVA_OPTIONS, --add-opens=java.base/java.util=ALL-UNNAMED, castellan run",
+    "CASTELLAN_OPTS, -XX:+UseZGC, castellan run",
+    "KAFKA_HEAP_OPTS, -Xms1g -Xmx32g, kafka-server-start.sh server.properties",
     "KAFKA_JMX_PORT, 9101, castellan run --from-env",
     "JMX_PORT, 9101, kafka-server-start.sh server.properties",
     "JMXPORT, 9101, zkServer.sh start-foreground ./zoo.cfg"
@@ -139,6 +141,29 @@ class ScriptAotCacheSelectionTest {
     release.succeed("castellan", "run");
     assertEquals("", missingArchives());
     assertEquals(CLASS_ARCHIVE, archiveOptions());
+  }
+
+  @Test
+  void archiveThatCannotBeFsyncedIsNotUsed() throws Exception {
+    Path sync = write(release.java.resolve("bin/sync"), "#!/bin/sh\nexit 1\n");
+    assertTrue(sync.toFile().setExecutable(true));
+    assertEquals(0, archiver("jsa", "aot").waitFor());
+
+    release.succeed("castellan", "run");
+    assertEquals(List.of(), archiveOptions());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
+  void silencingTheArchivesKeepsTheOperatorsGcLog(String variable) throws Exception {
+    release.succeed("castellan", "run");
+    assertTrue(release.arguments().contains("-Xlog:disable"));
+
+    release.environment.put(variable, "-Xlog:gc*:file=gc.log");
+    release.succeed("castellan", "run");
+    assertEquals(
+        List.of("-Xlog:aot*=off,cds*=off"),
+        release.arguments().stream().filter(word -> word.startsWith("-Xlog")).toList());
   }
 
   @Test
