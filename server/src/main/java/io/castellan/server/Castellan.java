@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -81,7 +80,7 @@ public final class Castellan {
       if (args.equals(List.of(RABBITMQ_SERVER))) {
         Fault.useWording(RabbitWording::template);
         if (startAmqpNode(System.getenv()) != null) {
-          new CountDownLatch(1).await();
+          HeapTrimmer.run();
         }
         return;
       }
@@ -103,7 +102,7 @@ public final class Castellan {
           ServerCommandLineOptions.parse(args.subList(1, args.size()));
       if (args.get(0).equals("run")) {
         if (start(commandLine) != null) {
-          new CountDownLatch(1).await(); // until a signal ends the process
+          HeapTrimmer.run(); // until a signal ends the process
         }
       } else {
         for (String line :

@@ -27,6 +27,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -408,6 +411,32 @@ class CastellanTest {
 
     assertTrue(lines(directory.resolve("log")).contains("Castellan has shut down"));
     assertFalse(Files.readString(directory.resolve("classes")).contains("org.apache.log"));
+  }
+
+  @Test
+  void serialHeapIsCollectedWhenItGrows() throws Exception {
+    int port = FreePorts.free();
+    Path output = directory.resolve("output");
+    String classPath = System.getProperty("java.class.path");
+    Process castellan = start(port, "", classPath, output, "-Xms24m", "-Xmx1g", "-Xlog:gc");
+    try {
+      awaitReady(castellan, output);
+      try (ZooKeeper client = new ZooKeeper("127.0.0.1:" + port, 30_000, _ -> {})) {
+        Await.until(
+            "a full collection",
+            Duration.ofSeconds(TIMEOUT_SECONDS),
+            () -> {
+              client.create(
+                  "/n",
+                  new byte[200_000],
+                  ZooDefs.Ids.OPEN_ACL_UNSAFE,
+                  CreateMode.EPHEMERAL_SEQUENTIAL);
+              return Files.readString(output).contains("Pause Full (System.gc())");
+            });
+      }
+    } finally {
+      castellan.destroyForcibly().waitFor();
+    }
   }
 
   private void startAndTerminate(Path loggingFile, Path output) throws Exception {
