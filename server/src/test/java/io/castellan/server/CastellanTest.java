@@ -414,6 +414,7 @@ class CastellanTest {
   }
 
   @Test
+  @SuppressWarnings("try") // ZooKeeper.close may throw InterruptedException.
   void serialHeapIsCollectedWhenItGrows() throws Exception {
     int port = FreePorts.free();
     Path output = directory.resolve("output");
