@@ -1,6 +1,7 @@
 package io.castellan.server;
 
 import java.lang.management.ManagementFactory;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Runs a full collection whenever the heap has grown, so that its size follows the live data.
@@ -19,7 +20,7 @@ final class HeapTrimmer {
     Runtime runtime = Runtime.getRuntime();
     long size = runtime.totalMemory();
     while (true) {
-      Thread.sleep(INTERVAL_MS);
+      TimeUnit.MILLISECONDS.sleep(INTERVAL_MS);
       long now = runtime.totalMemory();
       if (now > size && isSerial()) {
         System.gc();
