@@ -13,7 +13,7 @@ import java.util.function.Predicate;
  * otherwise. Owned by a storage lane.
  */
 final class LeaderAndIsrRetryQueue {
-  private static final long RETRY_MS = 1000;
+  static final long RETRY_MS = 1000;
 
   private final Lane lane;
   private final Map<TopicPartition, LeaderAndIsrPartitionState> pending = new LinkedHashMap<>();

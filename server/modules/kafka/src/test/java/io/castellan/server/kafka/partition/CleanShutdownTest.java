@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.Watchdog;
@@ -22,6 +23,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -130,6 +132,40 @@ class CleanShutdownTest {
     assertEquals(
         contents(root.resolve("disk/t-1")).keySet(), contents(root.resolve("disk/t-0")).keySet());
     assertTrue(Files.exists(disk.root().resolve(MARKER)));
+  }
+
+  /** A lane that has closed its logs still runs its timers until the other lanes are done. */
+  @Test
+  void aLogThatAFullDiskRefusedIsNotRetriedDuringTheShutdown() {
+    TopicPartition refused = new TopicPartition("refused", 0);
+    StorageLane owner = broker.logManager.assigner().acquire(refused).owner();
+    TopicPartition onOtherLane =
+        IntStream.range(0, LOGS)
+            .mapToObj(i -> new TopicPartition("t", i))
+            .filter(id -> broker.find(id).lane() != owner.lane())
+            .findFirst()
+            .orElseThrow();
+    Predicate<SimulatedFileOperation> create =
+        SimulatedFileOperation.of(Kind.CREATE_DIRECTORY, "refused-0");
+    disk.failWhen(create, FaultyDisk.NO_SPACE);
+    assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(refused, 1));
+    Await.strictly(() -> disk.count(create) > 1);
+
+    disk.hangWhen(SimulatedFileOperation.of(Kind.FSYNC, onOtherLane + "/00000000000000000000.log"));
+    CompletableFuture<Void> closed = CompletableFuture.runAsync(broker::close);
+    try {
+      Await.strictly(() -> CompletableFuture.supplyAsync(owner::isClosed, owner.lane()).join());
+      long attempts = disk.count(create);
+      CompletableFuture<Void> retryDue = new CompletableFuture<>();
+      Lane lane = owner.lane();
+      lane.execute(
+          () -> lane.schedule(LeaderAndIsrRetryQueue.RETRY_MS, () -> retryDue.complete(null)));
+      ReplicaManagerFixture.await(retryDue);
+      assertEquals(attempts, disk.count(create));
+    } finally {
+      disk.heal();
+    }
+    closed.join();
   }
 
   @Test
