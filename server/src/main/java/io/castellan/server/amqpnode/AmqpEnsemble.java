@@ -18,6 +18,7 @@ import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.SharedPort;
+import io.castellan.server.zk.ZkLeaderReplicationStatus;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.Znode;
@@ -49,6 +50,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -205,6 +207,25 @@ final class AmqpEnsemble implements AutoCloseable {
 
   CompletableFuture<StopVerdict> canStop() {
     return server.canStop();
+  }
+
+  /**
+   * Returns which node ids this server misses: all while it has no leader, and as the leader those
+   * that are not connected. So a node that dies is missed somewhere at once.
+   */
+  IntPredicate missed() {
+    if (!server.hasQuorum()) {
+      return _ -> true;
+    }
+    return server
+        .leaderStatus()
+        .thenApply(status -> status.map(AmqpEnsemble::notFollowing).orElse(_ -> false))
+        .completeOnTimeout(_ -> true, RETRY_MS, TimeUnit.MILLISECONDS)
+        .join();
+  }
+
+  private static IntPredicate notFollowing(ZkLeaderReplicationStatus leader) {
+    return id -> leader.learners().stream().noneMatch(l -> l.serverId() == Roster.serverId(id));
   }
 
   /** Returns whether this server follows a leader or leads, after waiting for that. */

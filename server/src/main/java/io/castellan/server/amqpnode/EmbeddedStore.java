@@ -34,6 +34,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -306,11 +307,13 @@ final class EmbeddedStore implements NodeStore {
     }
   }
 
+  /** A broker stays registered for seconds after its death, which is time enough to restart. */
   private List<String> absent(AmqpEnsemble running) {
     Set<Integer> live = liveIds.get();
+    IntPredicate missed = running.missed();
     Map<String, Integer> ids = new HashMap<>(running.roster().ids());
     ids.remove(node);
-    ids.values().removeAll(live);
+    ids.values().removeIf(id -> live.contains(id) && !missed.test(id));
     return ids.isEmpty() || running.isForgotten()
         ? List.of()
         : running.members().stream().filter(ids::containsKey).toList();

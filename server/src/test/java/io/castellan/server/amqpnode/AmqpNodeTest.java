@@ -210,6 +210,22 @@ class AmqpNodeTest {
     assertEquals("a", alone.start().cluster("nodes"));
   }
 
+  /** The first victim leads the ensemble, and the second follows. */
+  @Test
+  @Tag("slow")
+  void aNodeThatIsBackAtOnceWithoutItsDiskMakesNoSecondCluster() throws Exception {
+    TestNode a = node("a").start();
+    node("b").start().command("join_cluster", a);
+    node("c").start().command("join_cluster", a);
+    JsonNode cluster = a.get("status").required("cluster_id");
+    for (String disk : List.of("second disk", "third disk")) {
+      assertTool("0 ", a, "rabbitmq-upgrade await_online_quorum_plus_one");
+      a.kill();
+      a.variables.put("RABBITMQ_MNESIA_DIR", root.resolve(disk).toString());
+      assertEquals(cluster, a.start().get("status").required("cluster_id"));
+    }
+  }
+
   @Test
   @Tag("slow")
   void podsJoinTheirSeedAreDrainedAndRejoinWithoutTheirVolume() throws Exception {

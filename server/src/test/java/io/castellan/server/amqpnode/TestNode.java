@@ -224,6 +224,12 @@ final class TestNode implements AutoCloseable {
     throw new AssertionError(name + " serves no AMQP");
   }
 
+  /** Stops the node as a crash would, so its broker stays registered. */
+  void kill() {
+    requireNonNull(((EmbeddedStore) store()).broker()).markKilled();
+    close();
+  }
+
   @Override
   public void close() {
     if (node != null) {
