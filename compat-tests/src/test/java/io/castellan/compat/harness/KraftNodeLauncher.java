@@ -19,13 +19,15 @@ import org.apache.kafka.common.Uuid;
 final class KraftNodeLauncher implements NodeLauncher {
   /**
    * What Apache Kafka logs as an error in normal operation: a request to a controller that is not
-   * active or has no metadata yet, a partition that is added to a topic, and work that is late on a
-   * busy machine or a paused node.
+   * active or has no metadata yet, a partition that is added to a topic, work that is late on a
+   * busy machine or a paused node, and a race between its retention and its other pauses of the log
+   * cleaner.
    */
   private static final String APACHE_ROUTINE_ERRORS =
       "ControllerApis .*\\n.*NotControllerException|to exist, but it was missing. Creating|controller event queue overloaded|Exceptionally slow controller event"
           + "|ControllerApis .*DESCRIBE_CLUSTER.*\\n.*There is no finalized MetadataVersion"
-          + "|RegistrationResponseHandler: channel manager timed out";
+          + "|RegistrationResponseHandler: channel manager timed out"
+          + "|KafkaScheduler .*kafka-log-retention.*\\n.*cannot be resumed since it is not paused";
 
   private final KafkaCluster cluster;
   private final Voters voters;

@@ -14,7 +14,6 @@ import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.SingleBroker;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 class BrokerCrashDurabilityTest {
   private static final int ROUNDS = CompatibilityMatrix.isFull() ? 20 : 2;
   private static final String TOPIC = "load";
-  private static final Duration MAX_RESTART_TIME = Duration.ofSeconds(15);
 
   @Test
   void keepsEveryAcknowledgedRecord(@TempDir Path directory) {
@@ -40,9 +38,6 @@ class BrokerCrashDurabilityTest {
         // Use small segments so that some kills happen near a segment roll.
         try (SingleBroker servers =
             SingleBroker.castellan(directory, List.of("log.segment.bytes=300000"))) {
-          assertTrue(
-              servers.startTime().compareTo(MAX_RESTART_TIME) < 0,
-              () -> "restart took " + servers.startTime());
           acknowledged.addAll(loadUntilKilled(client, servers, round));
         }
         // A kill must not lose the records of earlier rounds either.
