@@ -150,7 +150,7 @@ final class LocalMavenRepository {
       <build><plugins><plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
+        <version>3.11.0</version>
         <executions><execution>
           <phase>initialize</phase>
           <goals><goal>copy</goal></goals>
