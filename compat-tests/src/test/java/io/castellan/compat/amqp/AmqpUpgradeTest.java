@@ -178,7 +178,7 @@ class AmqpUpgradeTest {
     try (var load = new ConfirmedLoad(sites.stream().map(site -> site.node.amqpPort()).toList())) {
       load.awaitProgress(0);
       for (boolean released : List.of(false, true)) {
-        for (Site site : sites) {
+        for (Site site : released && !CompatibilityMatrix.isFull() ? sites.subList(0, 1) : sites) {
           String prefix = (released ? "rollback" : "upgrade") + site.id;
           for (Site writer : sites) {
             AmqpContents.write(writer.node, prefix + "-" + writer.id);

@@ -48,7 +48,7 @@ class ClusterTutorialTest {
         }
         assertEquals(0, load.check(), "acknowledged messages returned without a crash");
 
-        for (Host host : hosts) {
+        for (Host host : sample) {
           awaitReplicas(hosts);
           load.burst();
           host.process().kill();

@@ -86,7 +86,7 @@ class KraftDataDirCompatTest {
       Voters voters,
       @TempDir Path directory)
       throws Exception {
-    CompatibilityMatrix.sample(killed && tool == KafkaServer.APACHE_4_4);
+    CompatibilityMatrix.sample(killed && first == KafkaServer.APACHE_4_4);
     try (KafkaCluster cluster =
         KafkaCluster.kraft(directory, voters, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.COMBINED, NODE)) {

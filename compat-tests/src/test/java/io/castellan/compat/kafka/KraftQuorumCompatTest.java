@@ -146,6 +146,7 @@ class KraftQuorumCompatTest {
   @RealProcesses("SIGSTOP")
   void staticVotersBecomeDynamic(
       KafkaServer leader, KafkaServer follower, @TempDir Path directory) {
+    CompatibilityMatrix.sample(leader == CASTELLAN);
     try (KafkaCluster cluster =
         KafkaCluster.kraft(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.CONTROLLER, 1, 2, 3)) {

@@ -99,7 +99,8 @@ class MixedClusterBrokerFailoverTest {
               new AckedRecordDurabilityVerifier(
                   cluster.bootstrap(), "gone", INITIAL_ASSIGNMENT.size())) {
         for (int leader : new int[] {1, 2}) {
-          for (boolean killed : new boolean[] {true, false}) {
+          for (boolean killed :
+              CompatibilityMatrix.isFull() ? List.of(true, false) : List.of(true)) {
             producers.awaitMore(RECORDS_PER_STEP);
             stopOrKill(cluster, leader, killed);
             producers.awaitMore(RECORDS_PER_STEP);

@@ -126,6 +126,7 @@ class ZkDataDirCompatTest {
   @MethodSource("io.castellan.compat.harness.ApacheRelease#zookeeper")
   void apacheOpensDataDirCreatedByCastellan(ApacheRelease release, @TempDir Path directory)
       throws Exception {
+    CompatibilityMatrix.sample(!release.isAtLeast(3, 5) || release.isAtLeast(3, 9));
     String written =
         fillAndList(
             () -> CastellanLauncher.zooKeeper(directory, port, "snapCount=700"),

@@ -92,7 +92,7 @@ class ZkEnsembleProcessTest {
   static Stream<ApacheRelease> apacheReleases() {
     return CompatibilityMatrix.isFull()
         ? ApacheRelease.zookeeper().stream()
-        : Stream.of(ApacheRelease.ZOOKEEPER_3_6_3, ApacheRelease.ZOOKEEPER_3_9_6);
+        : Stream.of(ApacheRelease.ZOOKEEPER_3_9_6);
   }
 
   /**

@@ -130,6 +130,7 @@ class BalanceAccidentsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void killedCommandIsCancelledOrResumedAndOtherThrottlesStay(boolean kraft) throws Exception {
+    CompatibilityMatrix.sample(!kraft);
     BalanceSite cluster = grown(kraft);
     int first = cluster.brokers.get(0).id;
     String list =
@@ -179,6 +180,7 @@ class BalanceAccidentsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void movesToADeadTargetAreCancelled(boolean kraft) throws Exception {
+    CompatibilityMatrix.sample(kraft);
     BalanceSite cluster = grown(kraft);
     Machine target = cluster.spares.get(0);
     BalanceSite.Command run = cluster.run("rebalance --execute --wait=3 " + CRAWL).awaitMoves();

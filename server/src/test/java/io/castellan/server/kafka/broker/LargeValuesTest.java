@@ -39,6 +39,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -150,6 +151,7 @@ class LargeValuesTest {
   @ParameterizedTest(name = "kraft={0}")
   @ValueSource(booleans = {false, true})
   void everyConfigKey(boolean kraft) throws Exception {
+    CompatibilityMatrix.sample(!kraft);
     start(kraft);
     Set<String> stored = new HashSet<>();
     for (Resource resource : RESOURCES) {
