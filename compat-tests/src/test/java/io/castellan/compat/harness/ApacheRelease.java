@@ -91,14 +91,20 @@ public enum ApacheRelease {
   }
 
   /**
-   * Returns the ZooKeeper releases whose zkCli is tested: the last of 3.4, 3.5 and 3.9, and four
-   * more with {@code mvn -Pfull-matrix}.
+   * Returns the ZooKeeper releases whose zkCli is tested: the last of each release line still in
+   * use, plus 3.5.7 and 3.6.3 with {@code mvn -Pfull-matrix}.
    */
   public static List<ApacheRelease> zooKeeperShells() {
     List<ApacheRelease> releases =
-        new ArrayList<>(List.of(ZOOKEEPER_3_4_14, ZOOKEEPER_3_5_10, ZOOKEEPER_3_9_6));
+        new ArrayList<>(
+            List.of(
+                ZOOKEEPER_3_4_14,
+                ZOOKEEPER_3_5_10,
+                ZOOKEEPER_3_6_4,
+                ZOOKEEPER_3_8_6,
+                ZOOKEEPER_3_9_6));
     if (CompatibilityMatrix.isFull()) {
-      releases.addAll(List.of(ZOOKEEPER_3_5_7, ZOOKEEPER_3_6_3, ZOOKEEPER_3_6_4, ZOOKEEPER_3_8_6));
+      releases.addAll(List.of(ZOOKEEPER_3_5_7, ZOOKEEPER_3_6_3));
     }
     return releases;
   }

@@ -64,6 +64,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -148,10 +149,13 @@ class LargeValuesTest {
     restart(kraft);
   }
 
+  static List<Boolean> everyConfigKey() {
+    return CompatibilityMatrix.isFull() ? List.of(false, true) : List.of(false);
+  }
+
   @ParameterizedTest(name = "kraft={0}")
-  @ValueSource(booleans = {false, true})
+  @MethodSource
   void everyConfigKey(boolean kraft) throws Exception {
-    CompatibilityMatrix.sample(!kraft);
     start(kraft);
     Set<String> stored = new HashSet<>();
     for (Resource resource : RESOURCES) {
