@@ -99,7 +99,7 @@
     <!-- Tests tagged "slow" take several seconds each. Most start further JVMs or wait for real timeouts. -->
     <excludedGroups>slow</excludedGroups>
     <!-- The leak detector tracks every buffer, but records only where it was allocated: a stack trace for each use is slow.
-         Each use of a PKCS #12 store repeats its rounds of key derivation, by default 10,000. -->
+         New PKCS #12 stores get one round of key derivation, because each use repeats the default 10,000. -->
     <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</surefire.argLine>
     <!-- Options that depend on the machine; see the profile huge-pages. -->
     <surefire.hostArgs/>

@@ -20,8 +20,8 @@ final class KraftNodeLauncher implements NodeLauncher {
   /**
    * What Apache Kafka logs as an error in normal operation: a request to a controller that is not
    * active or has no metadata yet, a partition that is added to a topic, work that is late on a
-   * busy machine or a paused node, and a race between its retention and its other pauses of the log
-   * cleaner.
+   * busy machine or a paused node, and retention that resumes compaction of a partition that is no
+   * longer paused.
    */
   private static final String APACHE_ROUTINE_ERRORS =
       "ControllerApis .*\\n.*NotControllerException|to exist, but it was missing. Creating|controller event queue overloaded|Exceptionally slow controller event"
