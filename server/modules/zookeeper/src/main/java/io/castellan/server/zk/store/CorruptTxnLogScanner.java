@@ -3,6 +3,7 @@ package io.castellan.server.zk.store;
 import io.castellan.server.storage.StorageException;
 import io.castellan.zk.protocol.txn.TxnHeader;
 import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
@@ -11,6 +12,7 @@ import java.nio.file.Path;
  */
 public final class CorruptTxnLogScanner {
   private static final int CHUNK_BYTES = 1 << 16;
+  private static final byte[] ZEROS = new byte[CHUNK_BYTES];
 
   private final SlidingFileReadBuffer file;
   private final int maxLengthBytes;
@@ -61,7 +63,8 @@ public final class CorruptTxnLogScanner {
     while (position < until) {
       int length = (int) Math.min(CHUNK_BYTES, until - position);
       ByteBuf chunk = file.slice(position, length);
-      int found = chunk == null ? -1 : chunk.forEachByte(b -> b == 0);
+      int found =
+          chunk == null ? -1 : chunk.nioBuffer().mismatch(ByteBuffer.wrap(ZEROS, 0, length));
       if (found >= 0) {
         return position + found;
       }
