@@ -99,8 +99,9 @@
     <!-- Tests tagged "slow" take several seconds each. Most start further JVMs or wait for real timeouts. -->
     <excludedGroups>slow</excludedGroups>
     <!-- The leak detector tracks every buffer, but records only where it was allocated: a stack trace for each use is slow.
-         New PKCS #12 stores get one round of key derivation, because each use repeats the default 10,000. -->
-    <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</surefire.argLine>
+         New PKCS #12 stores get one round of key derivation, because each use repeats the default 10,000.
+         TestKeyStoreGenerator calls keytool's main class. -->
+    <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1 --add-exports=java.base/sun.security.tools.keytool=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</surefire.argLine>
     <!-- Options that depend on the machine; see the profile huge-pages. -->
     <surefire.hostArgs/>
     <!-- The number of test JVMs. -->

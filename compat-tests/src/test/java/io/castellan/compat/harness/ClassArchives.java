@@ -118,6 +118,10 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
             List.of(
                 JavaCommandBuilder.JAVA,
                 "-Xshare:dump",
+                // A dump otherwise uses only the interpreter, to make a reproducible archive.
+                "-Xmixed",
+                "-XX:TieredStopAtLevel=1",
+                "-XX:MetaspaceSize=256m",
                 "--enable-native-access=ALL-UNNAMED", // The JVM compares it with a run's.
                 "-Xmx512m",
                 "-XX:+UseSerialGC",

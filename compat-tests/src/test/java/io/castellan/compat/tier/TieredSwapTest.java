@@ -142,7 +142,9 @@ class TieredSwapTest {
   }
 
   private void compressAndEncrypt() throws GeneralSecurityException, IOException {
-    KeyPair keys = KeyPairGenerator.getInstance("RSA").generateKeyPair();
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(2048);
+    KeyPair keys = generator.generateKeyPair();
     Path publicKey = writePem("PUBLIC KEY", keys.getPublic());
     Path privateKey = writePem("PRIVATE KEY", keys.getPrivate());
     for (int broker : cluster.brokers()) {

@@ -1,8 +1,10 @@
 package io.castellan.server.tls;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -46,27 +48,20 @@ public final class TestKeyStoreGenerator {
     generateKeyPair(file, all);
   }
 
+  /** Runs keytool in this JVM, to which the POM exports it. A process would take half a second. */
   private static void generateKeyPair(Path file, List<String> options) throws Exception {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-    command.addAll(
-        List.of(
-            "-J-XX:TieredStopAtLevel=1",
-            "-J-XX:+UseSerialGC",
-            "-genkeypair",
-            "-storetype",
-            "PKCS12"));
-    // Every load of the store repeats these rounds of key derivation, 10,000 each by default.
-    for (String part : List.of("keyPbe", "certPbe", "mac")) {
-      command.add("-J-Dkeystore.pkcs12." + part + "IterationCount=1");
-    }
-    command.addAll(List.of("-storepass", PASSWORD, "-keystore", file.toString()));
-    command.addAll(options);
-    Process keytool = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String output = new String(keytool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (keytool.waitFor() != 0) {
-      throw new IllegalStateException(output);
-    }
+    List<String> arguments = new ArrayList<>(List.of("-genkeypair", "-storetype", "PKCS12"));
+    arguments.addAll(List.of("-storepass", PASSWORD, "-keystore", file.toString()));
+    arguments.addAll(options);
+    Class<?> keytool = Class.forName("sun.security.tools.keytool.Main");
+    Object exitCode =
+        keytool
+            .getMethod("run", String[].class, PrintStream.class)
+            .invoke(
+                keytool.getConstructor().newInstance(),
+                arguments.toArray(String[]::new),
+                System.out);
+    assertEquals(0, exitCode, () -> "keytool " + arguments);
   }
 
   static KeyStore open(Path file) throws IOException, GeneralSecurityException {

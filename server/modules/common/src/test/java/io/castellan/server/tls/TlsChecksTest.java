@@ -34,7 +34,8 @@ class TlsChecksTest {
   /** Two identities for each algorithm, the EC ones first. */
   @BeforeAll
   static void createIdentities() throws Exception {
-    for (String algorithm : List.of("EC", "EC", "RSA", "RSA", "Ed25519", "Ed25519")) {
+    String rsa = "RSA -keysize 2048";
+    for (String algorithm : List.of("EC", "EC", rsa, rsa, "Ed25519", "Ed25519")) {
       IDENTITIES.add(TestIdentity.create(dir, "-keyalg " + algorithm));
     }
   }
