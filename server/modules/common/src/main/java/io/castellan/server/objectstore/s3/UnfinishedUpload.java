@@ -53,7 +53,7 @@ record UnfinishedUpload(String bucket, String key, String id) {
     }
   }
 
-  /** An attempt whose response was lost has created an upload too. */
+  /** Aborts the key's other uploads, which a lost response or a failed abort has left. */
   void abortDuplicates(S3Caller caller) {
     try {
       for (UnfinishedUpload other : list(caller, bucket, key)) {
@@ -62,7 +62,7 @@ record UnfinishedUpload(String bucket, String key, String id) {
         }
       }
     } catch (IOException e) {
-      // Failing this upload would not remove the other, which has no parts to pay for.
+      // Failing this upload would not remove the others.
     }
   }
 }

@@ -121,7 +121,6 @@ final class VerifiedUpload {
 
   private void sendMultipart(PartChecksum checksum) throws IOException {
     boolean usesCrc = checksum != PartChecksum.MD5;
-    creations = 0;
     completions = 0;
     String id =
         caller

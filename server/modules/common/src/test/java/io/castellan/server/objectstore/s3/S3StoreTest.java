@@ -64,6 +64,7 @@ class S3StoreTest {
   private static final String PART =
       response(200, "", "ETag: e", "x-amz-server-side-encryption: aws:kms");
   private static final String COMPLETED = response(200, "<CompleteMultipartUploadResult/>");
+  private static final String NO_UPLOADS = response(200, "<ListMultipartUploadsResult/>");
   private static final String DELETED = response(204, "");
   private static final byte[] TWO_PARTS = new byte[(5 << 20) + 1];
 
@@ -391,7 +392,7 @@ class S3StoreTest {
     assertFails("A: Text", () -> store.put("k", TWO_PARTS, NONE));
     assertFails("C: Text", () -> store.put("k", TWO_PARTS, NONE));
     // Nor does one that ends just before the fallback.
-    s3.respond(error(403, "D"), CREATED, PART, PART, COMPLETED, tail);
+    s3.respond(error(403, "D"), CREATED, NO_UPLOADS, PART, PART, COMPLETED, tail);
     store.put("k", TWO_PARTS, NONE);
     s3.seen.clear();
     s3.respond(CREATED, error(400, "BadDigest"), part, part, COMPLETED, tail);
@@ -414,22 +415,48 @@ class S3StoreTest {
     for (String[] trial : trials) {
       S3Store store = fixture.open();
       AtomicLong acquired = new AtomicLong();
-      s3.respond(rejected, CREATED, PART, PART, COMPLETED, tail(TWO_PARTS.length));
+      s3.respond(rejected, CREATED, NO_UPLOADS, PART, PART, COMPLETED, tail(TWO_PARTS.length));
       store.put("k", TWO_PARTS, NONE);
       s3.seen.clear();
       s3.respond(trial);
-      for (int upload = 0; upload < 2; upload++) {
-        s3.respond(CREATED, PART, PART, COMPLETED, tail(TWO_PARTS.length));
-        store.put("k", TWO_PARTS, acquired::addAndGet);
-      }
+      s3.respond(CREATED, NO_UPLOADS, PART, PART, COMPLETED, tail(TWO_PARTS.length));
+      store.put("k", TWO_PARTS, acquired::addAndGet);
+      s3.respond(CREATED, PART, PART, COMPLETED, tail(TWO_PARTS.length));
+      store.put("k", TWO_PARTS, acquired::addAndGet);
 
       assertEquals(2L * TWO_PARTS.length, acquired.get());
-      assertEquals(trial.length + 10, s3.seen.size());
+      assertEquals(trial.length + 11, s3.seen.size());
       for (Seen seen : s3.seen.subList(trial.length, s3.seen.size())) {
         assertEquals(seen.line().startsWith("PUT"), seen.headers().containsKey("content-md5"));
         assertFalse(seen.headers().toString().contains("checksum"));
       }
     }
+  }
+
+  @Test
+  void fallbackToMd5AbortsTheUploadThatAnOutageHasLeft() throws IOException {
+    fixture.keys.put("s3.multipart.upload.part.size", "5242880");
+    String upload = "<Upload><Key>k</Key><UploadId>%s</UploadId></Upload>";
+    String both = upload.formatted("U") + upload.formatted("V");
+    s3.respond(CREATED, error(400, "BadDigest"));
+    // Every attempt of the first part fails, and so does every attempt of the abort.
+    s3.respond(Collections.nCopies(12, error(500, "InternalError")).toArray(String[]::new));
+    s3.respond(
+        response(
+            200,
+            "<InitiateMultipartUploadResult><UploadId>V</UploadId></InitiateMultipartUploadResult>"),
+        response(200, "<ListMultipartUploadsResult>" + both + "</ListMultipartUploadsResult>"));
+    s3.respond(DELETED, PART, PART, COMPLETED, tail(TWO_PARTS.length));
+
+    fixture.open().put("k", TWO_PARTS, NONE);
+
+    assertEquals(
+        List.of(
+            "POST /logs/k?uploads",
+            "GET /logs?uploads&prefix=k",
+            "DELETE /logs/k?uploadId=U",
+            "PUT /logs/k?partNumber=1&uploadId=V"),
+        s3.lines().subList(14, 18));
   }
 
   @Test
