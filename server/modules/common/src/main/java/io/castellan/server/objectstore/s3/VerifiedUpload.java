@@ -46,7 +46,10 @@ final class VerifiedUpload {
   private final UploadThrottle throttle;
   private final @Nullable String storageClass;
   private boolean vouched = true;
+
+  /** Counts across the fallback to MD5, because every earlier attempt may have left an upload. */
   private int creations;
+
   private int completions;
   private long acquiredBytes;
 
