@@ -79,6 +79,9 @@ public final class S3Store implements ObjectStore {
     } catch (IOException e) {
       throw upload.cancellation != null ? upload.cancellation : failure("write", key, e);
     }
+    if (upload.refusedCleanUp != null) {
+      warnOfUnfinishedUploads(upload.refusedCleanUp);
+    }
   }
 
   @Override
@@ -254,6 +257,10 @@ public final class S3Store implements ObjectStore {
     if (!S3Failure.hasCode(cause, "AccessDenied", "MethodNotAllowed", "NotImplemented")) {
       throw failure(verb, prefix + "*", cause);
     }
+    warnOfUnfinishedUploads(cause);
+  }
+
+  private void warnOfUnfinishedUploads(IOException cause) {
     if (warned.compareAndSet(false, true)) {
       log.warn(
           "Cannot clean up unfinished uploads in {}: {}. Allow s3:ListBucketMultipartUploads and"

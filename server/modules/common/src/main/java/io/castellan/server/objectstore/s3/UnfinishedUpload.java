@@ -54,15 +54,11 @@ record UnfinishedUpload(String bucket, String key, String id) {
   }
 
   /** Aborts the key's other uploads, which a lost response or a failed abort has left. */
-  void abortDuplicates(S3Caller caller) {
-    try {
-      for (UnfinishedUpload other : list(caller, bucket, key)) {
-        if (other.key.equals(key) && !other.equals(this)) {
-          other.abort(caller, Long.MAX_VALUE);
-        }
+  void abortDuplicates(S3Caller caller) throws IOException {
+    for (UnfinishedUpload other : list(caller, bucket, key)) {
+      if (other.key.equals(key) && !other.equals(this)) {
+        other.abort(caller, Long.MAX_VALUE);
       }
-    } catch (IOException e) {
-      // Failing this upload would not remove the others.
     }
   }
 }

@@ -56,6 +56,9 @@ final class VerifiedUpload {
   /** What the throttle threw, which the SDK would wrap. */
   @Nullable IOException cancellation;
 
+  /** The store's refusal to list or abort what earlier attempts have left. */
+  @Nullable S3Failure refusedCleanUp;
+
   VerifiedUpload(
       S3Caller caller, S3Config config, String key, UploadBody content, UploadThrottle throttle) {
     this.caller = caller;
@@ -147,7 +150,7 @@ final class VerifiedUpload {
     UnfinishedUpload upload = new UnfinishedUpload(config.bucket, key, id);
     try {
       if (creations > 1) {
-        upload.abortDuplicates(caller);
+        abortDuplicates(upload);
       }
       if (usesCrc && checksum != PartChecksum.CRC32) {
         checkThatCrcIsVerified(id);
@@ -162,6 +165,15 @@ final class VerifiedUpload {
       throw e;
     }
     verify();
+  }
+
+  /** An outage fails this upload, because nobody cleans up after one that succeeds. */
+  private void abortDuplicates(UnfinishedUpload upload) throws IOException {
+    try {
+      upload.abortDuplicates(caller);
+    } catch (S3Failure e) {
+      refusedCleanUp = e;
+    }
   }
 
   /** Sends a part of one byte with the CRC32 of none. The real first part takes its number. */

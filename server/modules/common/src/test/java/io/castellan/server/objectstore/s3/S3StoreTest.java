@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.objectstore.ArchivedObjectException;
 import io.castellan.server.objectstore.s3.ScriptedServer.Seen;
 import io.castellan.server.tls.TestKeyStoreGenerator;
@@ -457,6 +458,34 @@ class S3StoreTest {
             "DELETE /logs/k?uploadId=U",
             "PUT /logs/k?partNumber=1&uploadId=V"),
         s3.lines().subList(14, 18));
+  }
+
+  @Test
+  void uploadFailsIfAnOutageHidesWhatItsFirstAttemptHasLeft() {
+    fixture.keys.put("s3.multipart.upload.part.size", "5242880");
+    s3.respond(error(400, "InvalidRequest"), CREATED);
+    s3.respond(Collections.nCopies(6, error(500, "InternalError")).toArray(String[]::new));
+    s3.respond(DELETED);
+
+    assertFails("InternalError", () -> fixture.open().put("k", TWO_PARTS, NONE));
+
+    assertEquals(
+        List.of("GET /logs?uploads&prefix=k", "DELETE /logs/k?uploadId=U"),
+        s3.lines().subList(7, s3.lines().size()));
+  }
+
+  @Test
+  void uploadWarnsIfItMayNotListWhatItsFirstAttemptHasLeft() throws IOException {
+    fixture.keys.put("s3.multipart.upload.part.size", "5242880");
+    s3.respond(error(400, "InvalidRequest"), CREATED, error(403, "AccessDenied"));
+    s3.respond(PART, PART, COMPLETED, tail(TWO_PARTS.length));
+
+    try (var log = new LoggerCapture(S3Store.LOGGERS + "S3Store")) {
+      fixture.open().put("k", TWO_PARTS, NONE);
+
+      assertEquals(1, log.lines().size());
+      assertTrue(log.lines().getFirst().contains("Allow s3:ListBucketMultipartUploads"));
+    }
   }
 
   @Test
