@@ -44,6 +44,7 @@ class CiScriptTest {
     script(".ci/install", "echo install $1 >>calls");
     script(".ci/lint", "echo lint $1 >>calls");
     script(".ci/fixed-job", "echo 6000 4000 2 0 0");
+    write("pom.xml", "  <nullaway.version>1.2</nullaway.version>\n");
   }
 
   @Test
@@ -103,6 +104,14 @@ class CiScriptTest {
         "until grep -q BUILD output; do sleep 0.01; done; echo '[ERROR] A.java: [NullAway]'; exit 1");
     assertEquals(1, run(GOAL + "echo '[INFO] BUILD SUCCESS'"));
     assertOutput(".*the rest of Error Prone\n.*FAILED\n.*NullAway.\n.*status 1\n");
+  }
+
+  @Test
+  void errorProneIsOnTheClassPathOfItsMaven() throws Exception {
+    write("boot/launcher.jar", "");
+    assertEquals(0, run(GOAL));
+    String classPath = root.toRealPath() + "/boot/launcher.jar:-Dnullaway.version=1.2";
+    assertTrue(read("checks").contains("'-Djava.class.path=" + classPath + "'"), read("checks"));
   }
 
   @Test
@@ -211,7 +220,14 @@ class CiScriptTest {
   private Process start(String verify, String arguments) throws IOException {
     script(
         "mvn",
-        "case $* in *verify*) ;; *test-compile*) exec echo \"$*\" >checks ;; *) exit ;; esac\n"
+        """
+        case $* in
+          *verify*) ;;
+          *test-compile*) exec echo "$* $_JAVA_OPTIONS" >checks ;;
+          *error-prone.xml*) echo "Maven home: $PWD"; exec echo "$6" >target/error-prone.classpath ;;
+          *) exit ;;
+        esac
+        """
             + verify);
     return shell("exec .ci/run " + arguments);
   }
