@@ -11,6 +11,7 @@ import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import java.io.IOException;
@@ -212,8 +213,13 @@ class ReleaseArchiveTest {
 
       String log = Files.readString(archive.home().resolve("logs/castellan.log"));
       assertTrue(log.contains("Castellan has shut down"), log);
-      archive.run("castellan", "version");
-      assertEquals(1, UnpackedReleaseArchive.list(cache, "*.jsa").size());
+      // BinScriptsFixture creates the other kind of archive in every run.
+      if (CompatibilityMatrix.isFull()) {
+        archive.run("castellan", "version");
+        assertEquals(1, UnpackedReleaseArchive.list(cache, "*.jsa").size());
+      } else {
+        archive.createAotCache();
+      }
       assertEquals(1, UnpackedReleaseArchive.list(cache, "*.aot").size());
 
       // The JVM would reject that cache silently, and then share no classes at all.

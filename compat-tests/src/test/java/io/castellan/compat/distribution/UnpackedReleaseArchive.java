@@ -25,10 +25,10 @@ import java.util.concurrent.TimeUnit;
  */
 final class UnpackedReleaseArchive implements AutoCloseable {
   /**
-   * The timeout for one command. It is long enough for a client tool to download its jars on first
-   * use.
+   * The timeout for one command. A client tool downloads its jars on first use. The class archiver
+   * works in one thread, which gets a fraction of a core beside the other tests.
    */
-  private static final int COMMAND_TIMEOUT_SECONDS = 300;
+  private static final int COMMAND_TIMEOUT_SECONDS = 500;
 
   /** Kafka's servers and tools do too little here to repay the optimizing compiler. */
   private static final Map<String, String> ENVIRONMENT =
@@ -75,6 +75,10 @@ final class UnpackedReleaseArchive implements AutoCloseable {
     for (String kind : List.of("jsa", "aot")) {
       Files.createFile(cache.resolve("classes-%s-%s.%s.failed".formatted(java, checksum, kind)));
     }
+  }
+
+  void createAotCache() throws Exception {
+    execute(home.resolve("libexec"), "", List.of("bash", "class-archiver.sh", "aot"));
   }
 
   /** Runs a script from {@code bin}, asserts that it succeeds and returns its standard output. */
