@@ -18,6 +18,7 @@ import io.castellan.server.heap.StateKind;
 import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.JmxExport;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -56,6 +57,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the start page and the alerts against servers in this process. */
@@ -64,6 +66,7 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("try")
 @Timeout(180)
 @Tag("slow")
+@ExtendWith(JmxExport.class)
 class OverviewRoutesTest {
   private static final String CONSOLE = "castellan.console.";
   private static final Pattern CHART_SOURCE = Pattern.compile("data-chart-source=\"([^\"]+)\"");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.testing.Await;
+import io.castellan.testing.JmxExport;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,9 +21,11 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the broker's MBeans for groups, client quotas and common alerts. */
+@ExtendWith(JmxExport.class)
 class BrokerJmxMetricsTest {
   private static final String FETCHERS = "kafka.server:type=ReplicaFetcherManager,";
   private static final String VERIFICATIONS =

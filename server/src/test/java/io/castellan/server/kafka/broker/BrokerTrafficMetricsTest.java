@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.metrics.prometheus.PrometheusSample;
 import io.castellan.testing.Await;
+import io.castellan.testing.JmxExport;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,10 +31,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what the broker's traffic, error and storage metrics count. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ExtendWith(JmxExport.class)
 class BrokerTrafficMetricsTest {
   private static final String TOPICS = "kafka_server_brokertopicmetrics_";
   private static final String ERRORS = "kafka_network_requestmetrics_errors_total";

@@ -17,6 +17,7 @@ import io.castellan.server.metrics.SummaryMetricSnapshot;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.JmxExport;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,10 +34,12 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a KRaft controller's requests are in its node's request metrics. */
 @Timeout(120)
+@ExtendWith(JmxExport.class)
 class ControllerRequestMetricsTest {
   private final String controllerAddress = "127.0.0.1:" + FreePorts.free();
   private final String brokerAddress = "127.0.0.1:" + FreePorts.free();

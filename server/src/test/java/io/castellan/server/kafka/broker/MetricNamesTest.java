@@ -15,6 +15,7 @@ import io.castellan.server.metrics.MetricsTestWorkload;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.JmxExport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -46,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @NeedsZooKeeper
+@ExtendWith(JmxExport.class)
 class MetricNamesTest {
   private static final Path PAGE = Path.of("..", "docs", "reference", "metrics.md");
   private static final String UPDATE = "castellan.docs.update";
