@@ -124,7 +124,8 @@ class CiScriptTest {
   void scalesByTheFixedJobAndComparesEachClassWithTheBaseline() throws Exception {
     write(
         ".ci/baseline.txt", "reference 2000 2000\n4000 a/A\n1000 b/A\n2000 b/A@kraft\n9 a/Gone\n");
-    write("run/jobs", "5000 3000 2 100 1000\n7000 5000 2 600 11000\n");
+    write("run/jobs", "4000 3000 2 100 1000\n12000 6000 2 600 11000\n");
+    write("run/samples", "");
     write("run/phases", "0 0 tests\n9000000000 1200000 end\n");
     write("run/classes", "1 8000 0 a/A\n1 2200 0 b/A\n1 24000 0 b/A@kraft\n1 10000 0 a/New\n");
 
@@ -137,9 +138,28 @@ class CiScriptTest {
     assertEquals(0, shell("cp run/baseline.txt .ci/ && .ci/compare run").waitFor());
     assertOutput(".*OVER BUDGET.*of 4 classes to the baseline: 2.00 as measured, 1.00 scaled\n");
 
-    write("run/jobs", "5000 3000 8 100 1000\n7000 5000 8 600 11000\n");
+    write("run/jobs", "4000 3000 8 100 1000\n12000 6000 8 600 11000\n");
     assertEquals(0, shell(".ci/compare run").waitFor());
     assertOutput(".*is for 2 cores, and this machine has 8\n.*");
+  }
+
+  @Test
+  void scalesAlsoByTheJobsDuringTheTestsThatHadACoreToThemselves() throws Exception {
+    write(".ci/baseline.txt", "reference 2000 2000\n");
+    write("run/jobs", "2000 2000 2 0 0\n2000 2000 2 0 0\n");
+    write("run/samples", "4000 4000 1 0 0\n18000 9000 1 0 0\n4000 4000 1 0 0\n");
+    write("run/phases", "0 0 tests\n3600000000 720000 end\n");
+    write("run/classes", "");
+
+    assertEquals(0, shell(".ci/compare run").waitFor());
+    assertOutput(".* 2.67 +2.67  on average, with the 2 of 3 jobs.* 45.0 +90.0  scaled.*");
+  }
+
+  @Test
+  void timesTheFixedJobWhileTheTestsRun() throws Exception {
+    script(".ci/fixed-job", "echo 4000 4000 2 0 0 \"$@\"");
+    assertEquals(0, run(GOAL + "until [ -s target/ci/samples ]; do sleep 0.01; done"));
+    assertTrue(read("target/ci/samples").startsWith("4000 4000 2 0 0 --beside\n"));
   }
 
   @Test
@@ -235,6 +255,7 @@ class CiScriptTest {
   private Process shell(String command) throws IOException {
     ProcessBuilder shell = new ProcessBuilder("bash", "-c", command).directory(root.toFile());
     shell.environment().put("PATH", root + ":" + System.getenv("PATH"));
+    shell.environment().put("SAMPLE_SECONDS", "0.1");
     // In a Git hook, these name the real repository.
     shell.environment().keySet().removeIf(name -> name.startsWith("GIT_"));
     return shell.redirectErrorStream(true).redirectOutput(root.resolve("output").toFile()).start();
