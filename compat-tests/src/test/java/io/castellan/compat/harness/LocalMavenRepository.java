@@ -100,7 +100,6 @@ final class LocalMavenRepository {
       Path log = work.resolve("maven.log");
       Files.writeString(pom, pom(missing, work.resolve("copies")));
       Path options = Files.createDirectory(work.resolve(".mvn"));
-      // It keeps the optimizing compiler, without which TLS and checksums are slow.
       Files.writeString(options.resolve("jvm.config"), "-Xmx512m");
       // The build's timeouts and retries.
       Files.copy(
@@ -112,8 +111,12 @@ final class LocalMavenRepository {
         command.addAll(List.of("-s", settings.toString()));
       }
       command.add("initialize");
+      ProcessBuilder builder = new ProcessBuilder(command);
+      // The build's Maven exports its own options, which turn off the optimizing compiler. TLS and
+      // checksums are slow without it.
+      builder.environment().merge("MAVEN_OPTS", " -XX:TieredStopAtLevel=4", String::concat);
       Process maven =
-          new ProcessBuilder(command)
+          builder
               .redirectErrorStream(true)
               .redirectOutput(log.toFile())
               .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
