@@ -104,6 +104,8 @@
     <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1 --add-exports=java.base/sun.security.tools.keytool=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</surefire.argLine>
     <!-- Options that depend on the machine; see the profile huge-pages. -->
     <surefire.hostArgs/>
+    <!-- See the profile ci. -->
+    <surefire.ciArgs/>
     <!-- The number of test JVMs. -->
     <forkCount>2</forkCount>
     <!-- For each test, and each method that sets one up. JUnit then dumps the threads to the test's output. -->
@@ -881,7 +883,7 @@
               <!-- CostListener tells the runs of one class apart. -->
               <castellan.execution>${mojoExecution.executionId}</castellan.execution>
             </systemPropertyVariables>
-            <argLine>${surefire.argLine} ${surefire.hostArgs} ${surefire.timeoutArgs}</argLine>
+            <argLine>${surefire.argLine} ${surefire.ciArgs} ${surefire.hostArgs} ${surefire.timeoutArgs}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- The servers log to target/surefire-reports/CLASS-output.txt. -->
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -961,7 +963,22 @@
     <profile>
       <id>ci</id>
       <properties>
-        <error-prone.arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir -Xep:FutureReturnValueIgnored:OFF -Xep:SameNameButDifferent:OFF -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -Xep:ArrayRecordComponent:OFF -Xep:MixedMutabilityReturnType:OFF</error-prone.arg>
+        <error-prone.plugin>
+          -Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false
+          -Xep:FutureReturnValueIgnored:OFF -Xep:SameNameButDifferent:OFF -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF
+          -Xep:ArrayRecordComponent:OFF -Xep:MixedMutabilityReturnType:OFF
+          <!-- The costliest checks for libraries that no module uses: Truth, Guava, Mockito, AutoValue, Joda, Flogger and Error Prone's API. -->
+          -Xep:TruthIncompatibleType:OFF -Xep:TruthAssertExpected:OFF -Xep:ChainedAssertionLosesContext:OFF
+          -Xep:FutureTransformAsync:OFF -Xep:CheckNotNullMultipleTimes:OFF -Xep:LenientFormatStringValidation:OFF
+          -Xep:DirectInvocationOnMock:OFF -Xep:MockNotUsedInProduction:OFF -Xep:AutoValueSubclassLeaked:OFF
+          -Xep:JodaToSelf:OFF -Xep:JodaPlusMinusLong:OFF -Xep:JodaDateTimeConstants:OFF
+          -Xep:FloggerArgumentToString:OFF -Xep:FloggerSplitLogStatement:OFF
+          -Xep:ASTHelpersSuggestions:OFF -Xep:MemoizeConstantVisitorStateLookups:OFF -Xep:MisformattedTestData:OFF
+        </error-prone.plugin>
+        <error-prone.arg>${error-prone.plugin} -Xep:NullAway:ERROR</error-prone.arg>
+        <error-prone.testArg>${error-prone.plugin} -Xep:NullAway:OFF</error-prone.testArg>
+        <!-- The tests load only javac's output and published jars. Without a class archive, verifying them is costly. -->
+        <surefire.ciArgs>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</surefire.ciArgs>
         <compat.tests>*Test</compat.tests>
         <excludedGroups/>
       </properties>
@@ -975,8 +992,8 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>${error-prone.arg}</arg>
               </compilerArgs>
+              <compilerArgument>${error-prone.arg}</compilerArgument>
               <annotationProcessorPaths>
                 <path>
                   <groupId>com.google.errorprone</groupId>
@@ -990,6 +1007,14 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgument>${error-prone.testArg}</compilerArgument>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
@@ -1034,6 +1059,7 @@
       <properties>
         <!-- An argument cannot be empty, so this repeats another. -->
         <error-prone.arg>-proc:none</error-prone.arg>
+        <error-prone.testArg>-proc:none</error-prone.testArg>
       </properties>
     </profile>
     <!-- The tests start hundreds of JVMs, and page faults are expensive on a virtual machine. -->

@@ -30,9 +30,6 @@ import org.apache.kafka.common.config.ConfigResource;
  * DIRECTORY_A DIRECTORY_B [retention]}. If {@code retention} is given, the program also waits for
  * retention to delete segments.
  */
-// map lookups never return null, because each admin result is read only with the keys that were
-// requested
-@SuppressWarnings("NullAway")
 public final class LogAdminOperationsScenario {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);

@@ -42,8 +42,6 @@ public final class TopicCreationBenchmarkClient {
     }
   }
 
-  // the lookup is never null, because the describeTopics result contains the requested topic
-  @SuppressWarnings("NullAway")
   private static long countPartitionsWithLeader(Admin admin, String topic) throws Exception {
     return admin
         .describeTopics(List.of(topic))

@@ -32,8 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the console's AMQP section in a browser, and the effects with RabbitMQ's Java client. */
 @Tag("slow")
 @ExtendWith(ProcessLeakCheck.class)
-// NullAway is suppressed because the static fields are always initialized before any test runs.
-@SuppressWarnings("NullAway.Init")
 class AmqpBrowserTest {
   private static final String MARKUP = "<img src=x onerror=alert(1)><b id=injected>bold</b>";
   private static final Path SCREENSHOTS = Path.of("target", "console-screenshots");

@@ -42,8 +42,6 @@ import org.junit.jupiter.api.io.TempDir;
  * disturb the cluster that {@link WebConsoleBrowserTest} shares.
  */
 @ExtendWith(ProcessLeakCheck.class)
-// NullAway is suppressed because the fields are always initialized before any test runs.
-@SuppressWarnings("NullAway.Init")
 @FullMatrix
 class ClusterProblemsBrowserTest {
   private static final String TOPIC = "orders";

@@ -46,8 +46,6 @@ import org.subethamail.smtp.server.SMTPServer;
  * read-only, as {@code audit}.
  */
 @ExtendWith(ProcessLeakCheck.class)
-// NullAway is suppressed because the static fields are always initialized before any test runs.
-@SuppressWarnings("NullAway.Init")
 class DailyTasksBrowserTest {
   private static final Path SCREENSHOTS = Path.of("target", "console-screenshots");
   private static final Deque<AutoCloseable> resources = new ArrayDeque<>();

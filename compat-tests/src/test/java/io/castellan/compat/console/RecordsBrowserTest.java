@@ -49,8 +49,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 @ExtendWith(ProcessLeakCheck.class)
-// NullAway is suppressed because the static fields are always initialized before any test runs.
-@SuppressWarnings("NullAway.Init")
 class RecordsBrowserTest {
   private static final String MARKUP = "<b id=injected>bold</b>";
   private static final String ORDER =

@@ -67,8 +67,6 @@ import org.openqa.selenium.Keys;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-// NullAway is suppressed because the static fields are always initialized before any test runs.
-@SuppressWarnings("NullAway.Init")
 class WebConsoleBrowserTest {
   private static final String MARKUP = "<img src=x onerror=alert(1)><b id=injected>bold</b>";
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);

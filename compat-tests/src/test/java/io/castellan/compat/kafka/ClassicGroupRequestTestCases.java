@@ -26,9 +26,6 @@ import java.util.regex.Pattern;
  * group ids. The requests are repeated in rounds, each with new groups. Round n uses API version n,
  * or the nearest supported version.
  */
-// NullAway is suppressed because a response is null only if the broker closes the connection, which
-// these test cases do not expect.
-@SuppressWarnings("NullAway")
 final class ClassicGroupRequestTestCases implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern MEMBER_ID =

@@ -9,9 +9,6 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Sends DescribeConfigs requests for topics and brokers, and records the responses. */
-// NullAway is suppressed because a response is null only if the broker closes the connection, which
-// these test cases do not expect.
-@SuppressWarnings("NullAway")
 final class DescribeConfigsTestCases {
   private static final byte TOPIC = 2;
   private static final byte BROKER = 4;

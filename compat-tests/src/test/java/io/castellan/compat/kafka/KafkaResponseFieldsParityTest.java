@@ -32,8 +32,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * DescribeConfigs and the classic group APIs.
  */
 @ExtendWith(ProcessLeakCheck.class)
-// the static fields are never null in a test, because the @BeforeAll method sets them
-@SuppressWarnings("NullAway")
 class KafkaResponseFieldsParityTest {
   private static final List<String> BROKER_CONFIG =
       List.of("group.max.size=3", "transaction.state.log.num.partitions=1");

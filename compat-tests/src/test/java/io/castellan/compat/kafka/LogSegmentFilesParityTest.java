@@ -280,8 +280,6 @@ class LogSegmentFilesParityTest {
    * Returns the files to compare from both log directories. Only partitions whose contents are
    * deterministic are included.
    */
-  // getParent() is never null here, because every file is inside a log directory
-  @SuppressWarnings("NullAway")
   private static SortedMap<String, Path> files(Path directory) throws IOException {
     TreeMap<String, Path> found = new TreeMap<>();
     for (String dir : List.of("a", "b")) {

@@ -26,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  * Sends ListOffsets, OffsetForLeaderEpoch, DescribeLogDirs and DeleteRecords requests in every
  * version, and records the responses.
  */
-// NullAway is suppressed because a response is null only if the broker closes the connection, which
-// these test cases do not expect.
-@SuppressWarnings("NullAway")
 final class PartitionLogApiTestCases {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final long TIMESTAMP = 1_700_000_000_000L;

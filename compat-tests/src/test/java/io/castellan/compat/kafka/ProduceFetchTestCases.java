@@ -25,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * The responses are recorded in a table. For each test scenario, the table lists the distinct
  * responses and the API versions that returned each one.
  */
-// NullAway is suppressed because a response is null only if the broker closes the connection, which
-// is not expected wherever a response is read.
-@SuppressWarnings("NullAway")
 final class ProduceFetchTestCases {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final String PLAIN = "plain";

@@ -27,9 +27,6 @@ import org.jspecify.annotations.Nullable;
  * @param metadataBytes the size of the member's protocol metadata, which distinguishes members in
  *     responses
  */
-// NullAway is suppressed because a response is null only if the broker closes the connection, which
-// this client does not expect.
-@SuppressWarnings("NullAway")
 record RawClassicGroupClient(
     RawKafkaConnection connection,
     ToIntFunction<ApiKey> versions,

@@ -14,9 +14,6 @@ import java.util.List;
 import java.util.Map;
 
 /** Creates topics with raw protocol requests. */
-// NullAway is suppressed because a response is null only if the broker closes the connection, which
-// is not expected during topic creation.
-@SuppressWarnings("NullAway")
 final class RawProtocolTopicCreator {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -70,7 +70,6 @@ import org.junit.jupiter.api.io.TempDir;
  * They must accept whatever Castellan stores, and in KRaft mode Castellan must accept what they do.
  */
 @ZooKeeperOnly // It covers both modes by itself.
-@SuppressWarnings("NullAway.Init") // Each test calls start.
 class ValidatorParityTest {
   /** What only Castellan refuses. */
   private static final Pattern REFUSED =

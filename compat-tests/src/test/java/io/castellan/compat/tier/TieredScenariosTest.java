@@ -76,7 +76,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ParameterizedClass(name = "{0}")
 @MethodSource("subjects")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init") // The fields are set for each subject.
 @RealProcesses("MBeans")
 class TieredScenariosTest {
   private static final List<Integer> FIRST = List.of(1);

@@ -32,7 +32,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where shovels are safer than RabbitMQ's, and where they run. */
 @Tag("slow")
-@SuppressWarnings("NullAway.Init") // Each test calls start.
 class ShovelTest {
   private static final String HERE = "'src-uri':'amqp://','dest-uri':'amqp://',";
   private static final String A_TO_B = "'src-queue':'a','dest-queue':'b'";

@@ -25,8 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 @Timeout(120)
-// NullAway is suppressed because the static fields are always initialized before any test runs.
-@SuppressWarnings("NullAway.Init")
 class ClusterMountsTest {
   private static final String JSON = "application/json";
 

@@ -50,7 +50,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 @Tag("both-modes")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init")
 class BlankRequestsTest {
   private final int superUserPort = FreePorts.free();
   private final int saslPort = FreePorts.free();

@@ -81,7 +81,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What Apache Kafka's clients see when the broker's heap or ZooKeeper has no more room. */
-@SuppressWarnings({"NullAway.Init", "try"})
+@SuppressWarnings("try")
 @Tag("slow")
 @NeedsZooKeeper
 class FullHeapTest {

@@ -74,7 +74,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("slow")
 @Timeout(600)
-@SuppressWarnings("NullAway.Init")
 class LargeValuesTest {
   private static final long SEED = Long.getLong("castellan.seed", 1);
   private static final int SET = 0;

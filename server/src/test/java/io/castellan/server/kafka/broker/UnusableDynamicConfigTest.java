@@ -48,7 +48,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that no dynamic config stops a broker or its next start, however it got into ZooKeeper.
  */
 @Timeout(300)
-@SuppressWarnings("NullAway.Init")
 @Tag("slow")
 @NeedsZooKeeper
 class UnusableDynamicConfigTest {

@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 
 class BrokerClientConnectionTest {
   @Test
-  @SuppressWarnings("NullAway") // It sends nothing and stays open, so it needs no client or codecs.
   void checksItsTimeoutAtTimesThatAllConnectionsShare() {
     int tickMs = 100_000_000;
     var config =

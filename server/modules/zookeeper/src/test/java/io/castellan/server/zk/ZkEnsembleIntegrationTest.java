@@ -43,9 +43,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests an ensemble of Castellan servers over real sockets with the Apache ZooKeeper client. */
-// javac warns because ZooKeeper.close() can throw InterruptedException, and NullAway cannot see
-// that each test initializes the ensemble field.
-@SuppressWarnings({"try", "NullAway.Init"})
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 @Tag("slow")
 class ZkEnsembleIntegrationTest {
   @TempDir Path directory;

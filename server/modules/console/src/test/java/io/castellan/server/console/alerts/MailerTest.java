@@ -43,8 +43,6 @@ import org.subethamail.smtp.server.SMTPServer;
 /** Sends mails to an SMTP server on loopback, whose certificate names only localhost. */
 @Tag("slow")
 @Timeout(120)
-// NullAway is suppressed because the fields are always initialized before they are used.
-@SuppressWarnings("NullAway.Init")
 class MailerTest {
   private static final String MAIL = "castellan.console.alert.mail.";
 

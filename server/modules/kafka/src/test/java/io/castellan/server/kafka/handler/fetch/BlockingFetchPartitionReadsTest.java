@@ -24,7 +24,6 @@ class BlockingFetchPartitionReadsTest {
   private final BlockingFetchPartitionReads reads = new BlockingFetchPartitionReads();
   private final List<String> events = new ArrayList<>();
 
-  @SuppressWarnings("NullAway") // Only the actions use a read's partition.
   BlockingFetchPartitionReadsTest(@TempDir Path root) throws IOException {
     Executor first = firstDisk::add;
     Executor second = secondDisk::add;

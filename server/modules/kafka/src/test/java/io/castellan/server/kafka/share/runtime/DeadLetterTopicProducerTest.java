@@ -13,9 +13,6 @@ class DeadLetterTopicProducerTest {
    * The config lookup can throw, for example if an invalid value was written directly to ZooKeeper.
    */
   @Test
-  // The NullAway warning is suppressed because the null arguments below are never used: the config
-  // lookup throws first.
-  @SuppressWarnings("NullAway")
   void deadLetterWriteCompletesEvenIfGroupConfigIsInvalid() {
     DeadLetterTopicProducer producer =
         new DeadLetterTopicProducer(

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ShareGroupStateTopicPrunerTest {
 
   @Test
-  @SuppressWarnings("NullAway") // Deleting records does not use the runtime.
   void fsyncsTheSnapshotsBeforeItDeletesWhatTheyReplace(@TempDir Path directory) throws Exception {
     try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory)) {
       PartitionHandle partition = partitions.lead(0, 1);
@@ -27,8 +26,6 @@ class ShareGroupStateTopicPrunerTest {
   }
 
   @Test
-  // The pruner gets a null coordinator runtime, because deleting records does not use it.
-  @SuppressWarnings("NullAway")
   void logsWarningWhenDeletingOldShareStateRecordsFails(@TempDir Path directory) throws Exception {
     try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory);
         BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
