@@ -98,10 +98,11 @@
     <compat.tests>ZkCliTest,HangingTransactionToolTest,TransactionErrorsParityTest,**/amqp/*ScenariosTest</compat.tests>
     <!-- Tests tagged "slow" take several seconds each. Most start further JVMs or wait for real timeouts. -->
     <excludedGroups>slow</excludedGroups>
-    <!-- The leak detector tracks every buffer, but records only where it was allocated: a stack trace for each use is slow.
+    <!-- Methods are compiled early, because the tests run much code too seldom for the default thresholds.
+         The leak detector tracks every buffer, but records only where it was allocated: a stack trace for each use is slow.
          New PKCS #12 stores get one round of key derivation, because each use repeats the default 10,000.
          TestKeyStoreGenerator calls keytool's main class. -->
-    <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1 --add-exports=java.base/sun.security.tools.keytool=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</surefire.argLine>
+    <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.2 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1 --add-exports=java.base/sun.security.tools.keytool=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</surefire.argLine>
     <!-- Options that depend on the machine; see the profile huge-pages. -->
     <surefire.hostArgs/>
     <!-- See the profile ci. -->

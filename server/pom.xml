@@ -317,8 +317,8 @@
     <profile>
       <id>ci</id>
       <properties>
-        <!-- No other module is built beside this one. -->
-        <forkCount>5</forkCount>
+        <!-- No other module is built beside this one. Each further JVM loads and compiles the whole server again. -->
+        <forkCount>4</forkCount>
         <kraft.tests.phase>test</kraft.tests.phase>
       </properties>
     </profile>

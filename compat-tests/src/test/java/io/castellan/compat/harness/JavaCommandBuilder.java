@@ -34,8 +34,11 @@ public final class JavaCommandBuilder {
         new ArrayList<>(
             List.of(
                 "-XX:TieredStopAtLevel=1",
-                // Most of what a start makes hot never runs again.
-                "-XX:CompileThresholdScaling=3",
+                // Under a test's light load, a server would spend most of its time in the
+                // interpreter. So compile early, and cheaply.
+                "-XX:CompileThresholdScaling=0.2",
+                "-XX:C1MaxInlineSize=6",
+                "-XX:C1MaxInlineLevel=2",
                 // Loading classes would otherwise cause full collections.
                 "-XX:MetaspaceSize=128m",
                 "-XX:+UnlockDiagnosticVMOptions",
